@@ -1,15 +1,15 @@
 /** The playground's edits of the JSON text, without a browser. */
 import { readFileSync, readdirSync } from "node:fs";
 import { expect, test as unit } from "@playwright/test";
-import { duplicated, reordered } from "../play/arrange";
-import { childrenOf, elementsOf, indexOf, isContainer, parentOf } from "../play/composition";
-import { declarationOf, declared } from "../play/declare";
-import { fieldsOf } from "../play/fields";
-import { withItem, withItemMoved, without } from "../play/json";
-import { PRESETS, added } from "../play/presets";
-import { REFERRING_FIELDS } from "../play/references";
-import { removed } from "../play/removal";
-import { withVariableRenamed } from "../play/renaming";
+import { duplicated, reordered } from "../play/commands/arrange";
+import { childrenOf, elementsOf, indexOf, isContainer, parentOf } from "../play/document/composition";
+import { declarationOf, declared } from "../play/commands/declare";
+import { fieldsOf } from "../play/document/fields";
+import { withItem, withItemMoved, without } from "../play/document/json";
+import { PRESETS, added } from "../play/commands/presets";
+import { REFERRING_FIELDS } from "../play/document/references";
+import { removed } from "../play/commands/removal";
+import { withVariableRenamed } from "../play/commands/renaming";
 import { post, test, title } from "./fixtures";
 
 const EXAMPLES = "../../docs/examples";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test as unit } from "@playwright/test";
-import { withoutColumns } from "../play/csv";
-import { ranked } from "../play/ranking";
+import { withoutColumns } from "../play/batches/csv";
+import { ranked } from "../play/batches/ranking";
 import { MARKUP, audit, choose, corner, downloadRows, dropRows, replace, test, title } from "./fixtures";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { readSheet } from "../play/sheet";
+import { readSheet } from "../play/batches/sheet";
 import {
   MARKUP,
   audit,

@@ -1,8 +1,8 @@
 /** The playground's one document: its estimates, its storage, and what it writes for a gesture. */
 import { expect, test as unit } from "@playwright/test";
-import { bindingOf } from "../play/bindings";
-import { branchesOf, withBranch } from "../play/formulas";
-import { restacked, rowsOf, stepped } from "../play/stacking";
+import { bindingOf } from "../play/document/bindings";
+import { branchesOf, withBranch } from "../play/document/formulas";
+import { restacked, rowsOf, stepped } from "../play/commands/stacking";
 import {
   button,
   choose,

@@ -1,0 +1,115 @@
+/** Locates the cells of a CSV file, so that text can be inserted. The server reads their values. */
+import type { Variable } from "../document/composition";
+
+/** Rows that may precede the header. */
+const MAX_TITLE_ROWS = 100;
+
+export interface Cell {
+  text: string;
+  start: number;
+  /** The offset of its closing quote or delimiter. */
+  end: number;
+  isQuoted: boolean;
+}
+
+export interface Sheet {
+  delimiter: string;
+  header: Cell[];
+  /** The type of each column's variable or list field. */
+  types: (string | undefined)[];
+  rows: Cell[][];
+  /** A copy of the file with ASCII text inserted at ascending offsets, replacing the bytes up to `to`. */
+  withInserted: (insertions: { at: number; to?: number; text: string }[]) => File;
+}
+
+/** Returns nothing for a legacy code page. */
+export function decodeUnicode(bytes: Uint8Array): string | undefined {
+  let encoding = "utf-8";
+  if ((bytes[0] === 0xff && bytes[1] === 0xfe) || bytes[1] === 0) encoding = "utf-16le";
+  if ((bytes[0] === 0xfe && bytes[1] === 0xff) || bytes[0] === 0) encoding = "utf-16be";
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The records that are not blank. */
+function recordsOf(text: string, delimiter: string, limit = Infinity): Cell[][] {
+  const pattern = new RegExp(`(?:"([^"]*(?:""[^"]*)*)")?([^${delimiter}\r\n]*)([^]|$)`, "g");
+  const records: Cell[][] = [];
+  let cells: Cell[] = [];
+  for (const match of text.matchAll(pattern)) {
+    const [whole, quoted, plain = "", terminator = ""] = match;
+    const closingQuotes = quoted !== undefined && !plain ? 1 : 0;
+    const end = match.index + whole.length - terminator.length - closingQuotes;
+    cells.push({
+      text: ((quoted ?? "").replaceAll('""', '"') + plain).trim(),
+      start: match.index,
+      end,
+      isQuoted: closingQuotes > 0,
+    });
+    if (terminator === delimiter) continue;
+    if (cells.some(({ text }) => text)) records.push(cells);
+    if (records.length >= limit) break;
+    cells = [];
+  }
+  return records;
+}
+
+/** A header without its item number and the differences in spelling that the server ignores. */
+export function canonical(header: string): string {
+  return header
+    .replace(/^[\s*:?]+|[\s*:?]+$/g, "")
+    .replace(/\s*\.\s*\d+\s*\.\s*|[\s./-]/g, "_")
+    .toLowerCase();
+}
+
+function typesByHeader(variables: Record<string, Variable | null>): Map<string, string | undefined> {
+  const types = new Map<string, string | undefined>();
+  for (const [list, variable] of Object.entries(variables)) {
+    for (const [name, field] of Object.entries<Variable & { aliases?: unknown }>(variable?.fields ?? {})) {
+      const aliases = Array.isArray(field?.aliases) ? field.aliases.map(String) : [];
+      const free = aliases.filter((alias) => !types.has(canonical(alias)));
+      for (const header of [...free, name, `${list}.${name}`]) types.set(canonical(header), field?.type);
+    }
+  }
+  for (const [name, variable] of Object.entries(variables))
+    if (variable?.type !== "list") types.set(canonical(name), variable?.type);
+  return types;
+}
+
+/** As on the server, the header and its delimiter are those that name the most variables. */
+export async function readSheet(file: File, variables: Record<string, Variable>): Promise<Sheet> {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const unicode = decodeUnicode(bytes);
+  // This has one character per byte. The bytes stay as they are, and the server detects their code page.
+  const text = unicode ?? new TextDecoder("windows-1252").decode(bytes);
+  const known = typesByHeader(variables);
+  const declared = /^"?sep=([^\\\]])/i.exec(text)?.[1];
+  const candidates = [...(declared ?? ",;\t")].flatMap((delimiter) =>
+    recordsOf(text, delimiter, MAX_TITLE_ROWS).map((header, index) => {
+      const types = header.map((cell) => known.get(canonical(cell.text)));
+      return { delimiter, header, types, index, matches: types.filter(Boolean).length };
+    }),
+  );
+  const [best] = candidates.sort(
+    (one, other) =>
+      other.matches - one.matches ||
+      (one.matches ? 0 : one.index - other.index || other.header.length - one.header.length),
+  );
+  const { delimiter = ",", header = [], types = [], index = 0 } = best ?? {};
+  return {
+    delimiter,
+    header,
+    types,
+    rows: recordsOf(text, delimiter).slice(index + 1),
+    withInserted(insertions) {
+      if (!insertions.length) return file;
+      const content = unicode ?? bytes;
+      const ends = insertions.map(({ at, to = at }) => to);
+      const parts = insertions.flatMap(({ at, text }, index) => [content.slice(ends[index - 1], at), text]);
+      return new File([...parts, content.slice(ends.at(-1))], file.name);
+    },
+  };
+}

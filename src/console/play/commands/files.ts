@@ -1,0 +1,130 @@
+/** Where an uploaded file goes in the composition. */
+import type { Upload } from "../../shared/api";
+import { FOOTAGE, clipsOf } from "../document/clips";
+import { type Values, asText, childPath, childrenOf, elementsOf, inline, parse, steps } from "../document/composition";
+import { type Vector, perAxis } from "../document/geometry";
+import { withFields, withValue } from "../document/json";
+import { described } from "../document/media";
+import { captionsOf } from "../document/references";
+import { inserted } from "./arrange";
+import { withCaptionFile, withOnTop } from "./captions";
+import { targetOf } from "./catalogue";
+import { type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
+import { withPreset } from "./presets";
+import { withClip } from "./sequence";
+import { fitClipsTo } from "./slideshow";
+
+/** These are times in one source. */
+const OF_SOURCE = ["in_point", "out_point", "keep", "remove", "freeze_at", "audio_track"];
+/** In shares of the canvas. */
+const INSET_SHARE = 0.36;
+const INSET_MARGIN = 0.03;
+const IMAGE_SECONDS = 5;
+const LOGO = { width: "14%", height: "auto", x: "96%", x_anchor: "100%", y: "6%", y_anchor: 0, z_index: 10 };
+/** An image with no longer side is an overlay, not a slide. */
+const MAX_LOGO_SIDE = 400;
+
+/** Whether an image is named like a logo, or is a vector image, small or partly transparent. */
+export async function isLogo(file: File): Promise<boolean> {
+  if (/logo|\.svgz?$/i.test(file.name)) return true;
+  const image = await createImageBitmap(file).catch(() => undefined);
+  const context = new OffscreenCanvas(32, 32).getContext("2d");
+  if (!image || !context) return false;
+  context.drawImage(image, 0, 0, 32, 32);
+  const hasAlpha = context.getImageData(0, 0, 32, 32).data.some((value, index) => index % 4 === 3 && value < 250);
+  return hasAlpha || Math.max(image.width, image.height) <= MAX_LOGO_SIDE;
+}
+
+/** Audio that outlasts the video fades out with it. */
+function withAudio({ text, inspect }: Context, name: string, { source_url, probe }: Upload): Edit {
+  const count = childrenOf(parse(text), "").size;
+  const video = count ? inspect(text).layout.duration : undefined;
+  const excess = video && probe?.duration ? probe.duration - video : 0;
+  const audio = { type: "audio", name, source_url, ...(excess > 0 && { fade_out_duration: 1 }) };
+  const edit = inserted(text, childPath("", count), inline(audio));
+  if (excess < -1) return { ...edit, note: `${name} ends before the video. To repeat it, select Loop.` };
+  if (excess <= 0) return edit;
+  const offers = clipsOf(parse(text), "").size
+    ? [{ label: "Fit the pictures to it", command: fitClipsTo(edit.selected) }]
+    : undefined;
+  return { ...edit, offers, note: `${name} is longer than the video, and fades out with it.` };
+}
+
+/** Makes an element able to show a file. Throws if it cannot. */
+export function withTypeFor(context: Context, path: string, upload: Upload): string {
+  const { name, kind } = described(upload);
+  const { type, fit, duration } = elementsOf(parse(context.text)).get(path) ?? { type: "" };
+  const kinds = type === "audio" ? ["audio", "video"] : ["image", "video"];
+  if (!kinds.includes(kind)) throw new Error(`${name} is no ${kinds.join(" or ")} file.`);
+  if ([kind, "media", "audio"].includes(type)) return context.text;
+  const span = spanOf(layoutOf(context), path);
+  return withFields(context.text, steps(path), {
+    type: "media",
+    fit: fit ?? (type === "image" ? "contain" : undefined),
+    duration: duration ?? (span && type === "video" ? rounded(span.end - span.start) : "end"),
+  });
+}
+
+/** Gives an element another source. It keeps its place and its look. */
+export function withSource(context: Context, path: string, upload: Upload): Edit {
+  const composition = parse(context.text);
+  const element = elementsOf(composition).get(path);
+  const fields: Values = {
+    ...Object.fromEntries(OF_SOURCE.map((name) => [name, undefined])),
+    source_url: upload.source_url,
+  };
+  if (/\.\w+$/.test(asText(element?.name))) fields.name = described(upload).name;
+  const text = withFields(withTypeFor(context, path, upload), steps(path), fields);
+  return {
+    text: captionsOf(composition, path).reduce(
+      (text, captions) => withFields(text, steps(captions), { script: undefined }),
+      text,
+    ),
+    selected: path,
+  };
+}
+
+/** Puts a picture or a video over the rest, from the playhead on. `at` is its centre, in shares of the canvas. */
+export function withInset(context: Context, upload: Upload, at: Vector): Edit {
+  const { name, kind, probe } = described(upload);
+  const { width, height, duration } = layoutOf(context);
+  const ratio = Number(probe?.width) / Number(probe?.height) || 1;
+  const pixels = INSET_SHARE * Math.min(width, height * ratio);
+  const halves: Vector = [pixels / width / 2, pixels / ratio / height / 2];
+  const [x, y] = perAxis(
+    (axis) =>
+      `${Math.round(100 * Math.max(halves[axis] + INSET_MARGIN, Math.min(1 - halves[axis] - INSET_MARGIN, at[axis])))}%`,
+  );
+  const inset = {
+    type: kind,
+    name,
+    source_url: upload.source_url,
+    x,
+    y,
+    width: `${Math.round(200 * halves[0])}%`,
+    height: "auto",
+  };
+  const edit = withPreset({ ...context, selected: "" }, inset);
+  const outlasts = context.time + (probe?.duration ?? 0) > duration;
+  return kind === "image"
+    ? edit
+    : { ...edit, text: withFields(edit.text, steps(edit.selected), { duration: outlasts ? "end" : undefined }) };
+}
+
+export function withFile(context: Context, upload: Upload, role?: "logo"): Edit {
+  const { name } = described(upload);
+  const { content_type, source_url, probe } = upload;
+  const [type = "", subtype] = (content_type ?? "").split("/");
+  function apply(field: string, types: string[]): Edit {
+    const path = targetOf(context, types);
+    if (!path) throw new Error(`${name} needs an element of type ${types.join(" or ")}.`);
+    return { text: withValue(context.text, [...steps(path), field], source_url), selected: path };
+  }
+  if (type === "audio" || (type === "video" && !probe?.width)) return withAudio(context, name, upload);
+  if (type === "video") return withClip(context, { type, name, source_url });
+  if (type === "font") return apply("font_url", ["text"]);
+  if (subtype === "x-cube") return apply("lut_url", FOOTAGE);
+  if (type !== "image") return withCaptionFile(context, name, source_url);
+  if (role === "logo") return withOnTop(context.text, "", { type, name, source_url, duration: "end", ...LOGO });
+  return withClip(context, { type, name, source_url, duration: IMAGE_SECONDS, fit: "cover" });
+}

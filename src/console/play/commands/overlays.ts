@@ -1,0 +1,109 @@
+/** Keeps titles, shapes and audio with the footage that they were placed on, whichever command moves the clips. */
+import type { FrameLayout } from "../../shared/api";
+import { clipsOf } from "../document/clips";
+import { type Element, childrenOf, compositionOf, parentOf, steps, timingOf } from "../document/composition";
+import { nodeAt, withValue } from "../document/json";
+import { referencesOf } from "../document/references";
+import { itemsOf } from "./catalogue";
+import { type Context, type Edit, rounded, withoutBrokenTransitions } from "./command";
+
+/** Lists whose times are those of the output, unless the element's `time` is relative or it is in a scene. */
+const OUTPUT_TIMED = [["motion"], ["trim_keyframes"], ["words"], ["word_animation", "words"]];
+/** An overlay whose footage is gone still shows for this long. */
+const MIN_SECONDS = 1;
+
+interface Shot {
+  clip: Element;
+  path: string;
+  start: number;
+  end: number;
+}
+
+/** Shifts the times of an element's motions and words, where they do not count from its start. */
+export function withInnerTimesShifted(original: string, path: string, element: Element, by: number): string {
+  if (parentOf(path) || typeof (element.time ?? 0) !== "number") return original;
+  let text = original;
+  for (const list of OUTPUT_TIMED.filter((list) => !(element.follow && list.includes("words")))) {
+    const items = itemsOf(list.reduce((value: unknown, name) => itemsOf([value])[0]?.[name], element));
+    for (const location of items.flatMap((_, index) =>
+      ["time", "start", "end"].map((name) => [...steps(path), ...list, index, name]),
+    )) {
+      const seconds: unknown = nodeAt(text, location)?.value;
+      if (typeof seconds === "number") text = withValue(text, location, Math.max(0, rounded(seconds + by)));
+    }
+  }
+  return text;
+}
+
+function shotsOf(clips: Map<string, Element>, layout?: FrameLayout): Shot[] {
+  const shots = (layout?.elements ?? []).flatMap((span) => {
+    const clip = clips.get(span.path);
+    return clip ? [{ ...span, clip }] : [];
+  });
+  return shots.sort((one, other) => one.start - other.start);
+}
+
+/** The time at which the frame that was at `time` now plays. */
+function followed(time: number, before: Shot[], after: Shot[]): number {
+  const was = before.findLast(({ start }) => rounded(start) <= time);
+  // The times of repeated clips differ between rows.
+  if (!was || was.clip.repeat) return time;
+  const sourceTime = Number(was.clip.in_point ?? 0) + (time - was.start) * Number(was.clip.speed ?? 1);
+  const isSplitOff = ({ clip }: Shot): boolean =>
+    clip.source_url === was.clip.source_url &&
+    Number(clip.in_point) > Number(was.clip.in_point ?? 0) &&
+    Number(clip.in_point) <= sourceTime &&
+    before.every((shot) => shot.clip.in_point !== clip.in_point);
+  const now =
+    after.find(isSplitOff) ??
+    after.find(({ clip, path }) => (was.clip.id ? clip.id === was.clip.id : path === was.path));
+  if (!now) return was.start + Math.max(0, time - was.end);
+  const trimmed = (Number(now.clip.in_point ?? 0) - Number(was.clip.in_point ?? 0)) / Number(now.clip.speed ?? 1) || 0;
+  return now.start + Math.max(0, time - was.start - trimmed);
+}
+
+/** The step after every command: if it has moved clips, their overlays follow, and transitions across a new gap go. */
+export function repaired(context: Context, edit: Edit): Edit {
+  const [before, after] = [context, edit].map(({ text }) =>
+    timingOf([...clipsOf(compositionOf(text) ?? {}, "").values()]),
+  );
+  if (before === after) return edit;
+  // The overlays need the layout of a valid composition, and may have transitions of their own.
+  const valid = withoutBrokenTransitions(context, edit);
+  return withoutBrokenTransitions(context, withOverlaysKept(context, valid));
+}
+
+function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edit {
+  const composition = compositionOf(edit.text) ?? {};
+  const previous = clipsOf(compositionOf(original) ?? {}, "");
+  const clips = clipsOf(composition, "");
+  // Moving what a clip is timed by would move that clip again.
+  const anchors = referencesOf(composition).flatMap(({ owner, value }) => (clips.has(owner) ? [value] : []));
+  const overlays = [...childrenOf(composition, "")].filter(
+    ([path, { id, time }]) => !clips.has(path) && !anchors.includes(id ?? "") && typeof time === "number",
+  );
+  if (!overlays.length) return edit;
+  const before = shotsOf(previous, inspect(original).layout);
+  const after = shotsOf(clips, inspect(edit.text).layout);
+  if (!before.length || !after.length) return edit;
+  const previousEnd = rounded(Math.max(...before.map(({ end }) => end)));
+  const end = Math.max(...after.map(({ end }) => end));
+
+  let { text } = edit;
+  for (const [path, element] of overlays) {
+    const start = Number(element.time);
+    const length = Number(element.duration) || 0;
+    // An opening title stays at the start, and an end card after the last clip.
+    let time = start && followed(start, before, after);
+    if (start >= previousEnd) time = start + end - previousEnd;
+    else if (time >= end) time = Math.max(0, end - (length || MIN_SECONDS));
+    if (rounded(time - start)) {
+      text = withValue(text, [...steps(path), "time"], rounded(time));
+      text = withInnerTimesShifted(text, path, element, time - start);
+    }
+    // It would outlast the footage, and play on black.
+    if (rounded(start + length) <= previousEnd && rounded(time + length - end) > 0)
+      text = withValue(text, [...steps(path), "duration"], rounded(end - time));
+  }
+  return { ...edit, text };
+}

@@ -1,0 +1,85 @@
+/** The first values of new objects and list items, and the fields that others cannot do without. */
+import type { JSONPath } from "jsonc-parser";
+import { named } from "../document/clips";
+import { type Values, elementsOf, isObject, isWithin, parse } from "../document/composition";
+import { type Field, entryOf, fieldOf } from "../document/fields";
+import { nodeAt, withValue, without } from "../document/json";
+import type { Schema } from "../document/schema";
+
+/** In a list, these ascend. */
+const POSITIONS = ["time", "start", "offset"];
+const COLORS = ["#4f46e5", "#f43f8e"];
+const SHADOW = { shadow_color: "#00000080" };
+const NEEDED_ON_CANVAS: Record<string, Values> = { width: { height: 720 }, height: { width: 1280 } };
+const NEEDED_ON_ELEMENT: Record<string, Values> = {
+  shadow_blur: SHADOW,
+  shadow_x: SHADOW,
+  shadow_y: SHADOW,
+  border_width: { border_color: "#ffffff" },
+  border_color: { border_width: "0.6vmin" },
+  loop: { duration: "end" },
+  freeze_at: { duration: 3 },
+  fit_speed: { duration: "end" },
+};
+
+/** Sets a field, with those that it needs. `undefined` removes it. */
+export function withField(original: string, location: JSONPath, value: unknown): string {
+  if (value === undefined) return without(original, location);
+  const owner = location.slice(0, -1);
+  const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : NEEDED_ON_CANVAS;
+  return Object.entries((value !== false && table[String(location.at(-1))]) || {})
+    .filter(([name]) => !nodeAt(original, [...owner, name]))
+    .reduce((text, [name, needed]) => withValue(text, [...owner, name], needed), withValue(original, location, value));
+}
+
+/** Gives a field an object or array with only what it requires, or a list its next item. */
+export function withSeed(
+  { schema: root, selected }: { schema: Schema; selected: string },
+  original: string,
+  location: JSONPath,
+  field: Field,
+  previous?: unknown,
+): string {
+  let text = original;
+  /** Another element, preferably one with audio, as most references need that. */
+  function someId(): string {
+    const others = [...elementsOf(parse(text))].filter(([path]) => !isWithin(selected, path));
+    const [path] =
+      others.find(([, { speech }]) => speech) ??
+      others.find(([, { type }]) => type === "video" || type === "audio") ??
+      others[0] ??
+      [];
+    if (!path) return "";
+    const target = named(text, path);
+    text = target.text;
+    return target.id;
+  }
+  function scalar(field: Field, position: number): unknown {
+    const { name, kind, range, options, fallback } = field;
+    if (kind === "group") return group(field, position);
+    if (field.isReference) return someId();
+    if (POSITIONS.includes(name) || name === "end")
+      return Math.min(range?.maximum ?? Infinity, position + Number(name === "end"));
+    const number = Math.max(range?.minimum ?? 0, Math.min(range?.maximum ?? 1, 100));
+    return (
+      fallback ?? { number, boolean: true, color: COLORS[position ? 1 : 0], enum: options[0], text: "", url: "" }[kind]
+    );
+  }
+  function group(field: Field, position: number): unknown {
+    const [schema = {}] = field.groups;
+    if (Array.isArray(field.fallback) && field.fallback.length) return field.fallback;
+    if (schema.items)
+      return Array.from({ length: schema.minItems || 1 }, (_, index) =>
+        scalar(entryOf(root, field, schema, ""), index),
+      );
+    const fields = Object.entries(schema.properties ?? {}).map(([name, one]) => fieldOf(root, name, one, schema));
+    // A motion and a relative time need one of several fields, which the schema does not say.
+    const needed = fields.filter(
+      (one, index) => one.isRequired || (!index && (one.name === "type" || one.isReference)),
+    );
+    return Object.fromEntries(needed.map((one) => [one.name, scalar(one, position)]));
+  }
+  const positions = isObject(previous) ? [...POSITIONS, "end"].map((name) => Number(previous[name]) + 1 || 0) : [];
+  const value = (typeof location.at(-1) === "number" ? scalar : group)(field, Math.max(0, ...positions));
+  return withField(text, location, value);
+}

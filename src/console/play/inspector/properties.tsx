@@ -1,0 +1,157 @@
+/** The property panel: the fields of the selected elements, or else those of the canvas. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { Empty } from "../../shared/components";
+import { editWords } from "../canvas/words";
+import { ALIGNMENTS, type Alignment, align, distribute } from "../commands/align";
+import { group, ungroup } from "../commands/grouping";
+import { type Element, asText, labelOf, parentOf, steps } from "../document/composition";
+import { canvasFieldsOf, fieldsOf, isExpression } from "../document/fields";
+import { withFields } from "../document/json";
+import { isGroup } from "../document/placement";
+import { run } from "../state/dispatch";
+import { checked } from "../state/preview";
+import * as store from "../state/store";
+import { Icon, IconButton, iconOf } from "../widgets/icons";
+import { Segments } from "../widgets/panes";
+import { Fields } from "./nested";
+import { type Panel, change, errorsAt } from "./property";
+import { LABELS, STYLES, kindOf, sectionsOf } from "./sections";
+
+export const SIZES = [
+  { ratio: "16:9", use: "Landscape", width: 1920, height: 1080 },
+  { ratio: "9:16", use: "Reel or story", width: 1080, height: 1920 },
+  { ratio: "1:1", use: "Square", width: 1080, height: 1080 },
+  { ratio: "4:5", use: "Portrait post", width: 1080, height: 1350 },
+];
+
+function Ratios({ panel }: { panel: Panel }): JSX.Element | null {
+  const { width = 16, height = 9 } = panel.composition;
+  if ([width, height].some((side) => isExpression(panel.composition, side))) return null;
+  function resize(ratio: string): void {
+    const { width, height } = SIZES.find((size) => size.ratio === ratio) ?? {};
+    change(panel, (text) => withFields(text, [], { width, height }));
+  }
+  const current = SIZES.find((size) => Number(width) * size.height === Number(height) * size.width);
+  return (
+    <Segments label="Aspect ratio" options={SIZES.map(({ ratio }) => ratio)} value={current?.ratio} onChange={resize} />
+  );
+}
+
+function Styles({ panel, element }: { panel: Panel; element?: Element }): JSX.Element {
+  return (
+    <div class="styles">
+      {Object.entries(STYLES[kindOf(element)] ?? {}).map(([name, fields]) => (
+        <button
+          data-style={name}
+          onClick={() => change(panel, (text) => withFields(text, steps(panel.selected), fields))}
+        >
+          <span>{name}</span>
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function Arrangement({ element, count }: { element: Element; count: number }): JSX.Element {
+  const shortcut = count > 1 ? "with each other" : "on the canvas";
+  return (
+    <div class="row arrangement" role="group" aria-label="Arrange">
+      {(Object.keys(ALIGNMENTS) as Alignment[]).map((name) => (
+        <IconButton icon={name} label={`Align ${name}`} shortcut={shortcut} onClick={() => run(align(name))} />
+      ))}
+      {count > 2 && (
+        <>
+          <IconButton icon="horizontally" label="Distribute horizontally" onClick={() => run(distribute(0))} />
+          <IconButton icon="vertically" label="Distribute vertically" onClick={() => run(distribute(1))} />
+        </>
+      )}
+      {count > 1 && (
+        <button title="Ctrl-G" onClick={() => run(group)}>
+          Group
+        </button>
+      )}
+      {count === 1 && isGroup(element) && (
+        <button title="Ctrl-Shift-G" onClick={() => run(ungroup)}>
+          Ungroup
+        </button>
+      )}
+    </div>
+  );
+}
+
+export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Element {
+  const { schema, composition } = shared;
+  const [search, setSearch] = useState("");
+  const [showsMore, setShowsMore] = useState(false);
+  const elements = store.elements.value;
+  const selection = store.selection.value;
+  const selected = store.selected.value;
+  const element = elements.get(selected);
+  const errors = (checked.value?.diagnostics ?? [])
+    .filter(({ severity, source }) => severity === "error" && !source?.startsWith("values"))
+    .map(({ source = "", message }) => ({ location: steps(source), message }));
+  const panel = { ...shared, selected, errors };
+  const all = (element ? fieldsOf(schema, composition, selected, element) : canvasFieldsOf(schema)).map((field) => ({
+    ...field,
+    label: LABELS[field.name],
+  }));
+  const isOneOfSeveral = selection.length > 1;
+  const isInFlow = elements.get(parentOf(selected))?.type === "box" && element?.position !== "absolute";
+  const isOneKind = selection.every((path) => kindOf(elements.get(path)) === kindOf(element));
+  const query = isOneOfSeveral ? "" : search.trim();
+  const sections = isOneKind && !query ? sectionsOf(element, { isInFlow, isOneOfSeveral }) : [];
+  const others = all.filter(({ name }) => !sections.some(([, names]) => names.includes(name)));
+  const owner = { panel, location: steps(selected), values: element ?? composition };
+  const isMoreOpen = showsMore || others.some(({ name }) => errorsAt(panel, [...owner.location, name]).length);
+  const extras: Record<string, JSX.Element | false> = {
+    Size: <Ratios panel={panel} />,
+    Style: <Styles panel={panel} element={element} />,
+    Content: kindOf(element) === "captions" && <button onClick={() => editWords(selected)}>Correct the words…</button>,
+  };
+  return (
+    <>
+      <div class="row heading">
+        {element && <Icon name={isOneOfSeveral ? "layers" : iconOf(asText(element.type))} />}
+        <h2 class="grow clipped">
+          {isOneOfSeveral ? `${selection.length} elements` : element ? labelOf(element) : "Canvas"}
+        </h2>
+        <input
+          type="search"
+          aria-label="Find a field"
+          placeholder="Find a field"
+          hidden={isOneOfSeveral}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+      </div>
+      {element && element.type !== "audio" && <Arrangement element={element} count={selection.length} />}
+      {sections
+        .filter(([title, names]) => names.length || extras[title])
+        .map(([title, names]) => (
+          <section key={title}>
+            <h3>{title}</h3>
+            {extras[title]}
+            <Fields
+              {...owner}
+              fields={names
+                .flatMap((name) => all.filter((field) => field.name === name))
+                .map((field) => ({ ...field, isCommon: true }))}
+            />
+          </section>
+        ))}
+      {!isOneOfSeveral && (
+        <section onFocusIn={({ target }) => (target as HTMLElement).closest(".fields") && !query && setShowsMore(true)}>
+          {!query && (
+            <h3>
+              <button class="fold" aria-expanded={isMoreOpen} onClick={() => setShowsMore(!showsMore)}>
+                More
+              </button>
+            </h3>
+          )}
+          {(isMoreOpen || query) && <Fields {...owner} fields={others} query={query} />}
+        </section>
+      )}
+      {all.length === 0 && <Empty>The element's type is unknown.</Empty>}
+    </>
+  );
+}

@@ -1,0 +1,63 @@
+/** Fills a list variable from a CSV file. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Problem } from "../../shared/api";
+import { Alert } from "../../shared/components";
+import { useAction } from "../../shared/hooks";
+import { Matches } from "../batches/matches";
+import { type Rows, isCsv, itemsOf, withMedia } from "../batches/rows";
+import type { Variable } from "../document/composition";
+import { wordsOf } from "../document/labels";
+import { browse } from "../widgets/media";
+import { Warnings } from "../widgets/warnings";
+
+/** A declaration that is valid by itself: the form adds fonts as `options`, and `order` may read another variable. */
+function declared(variable: Variable): Variable & { order?: string } {
+  if (variable?.type === "text") return { ...variable, options: undefined };
+  if (variable?.type === "date") return { ...variable, order: undefined };
+  if (!variable?.fields) return variable;
+  const fields = Object.entries(variable.fields).map(([name, field]) => [name, declared(field)] as const);
+  return { ...variable, fields: Object.fromEntries(fields) };
+}
+
+interface TableImportProps {
+  name: string;
+  variable: Variable;
+  onChange: (items: unknown) => void;
+}
+
+export function TableImport({ name, variable, onChange }: TableImportProps): JSX.Element {
+  const [{ rows, warnings = [] }, setResult] = useState<{ rows?: Rows; warnings?: Problem[] }>({});
+  const [current, setCurrent] = useState("");
+  const action = useAction();
+  async function load(files: File[]): Promise<void> {
+    setResult({});
+    const csv = files.findLast(isCsv);
+    if (!csv) throw new Error("Choose a CSV file, together with any media that it names.");
+    setCurrent(csv.name);
+    const media = files.filter((file) => file !== csv);
+    const rows = await withMedia(csv, media, { variables: { [name]: variable } }, setCurrent);
+    setResult({ rows });
+    if (rows.missing.length) return;
+    const { items, warnings } = await itemsOf(rows, name, declared(variable));
+    setResult({ rows, warnings });
+    onChange(items);
+  }
+  const onFiles = (files: File[]): void => action.run(() => load(files));
+  return (
+    <div class="table-import">
+      <button
+        aria-label={`Import CSV into ${wordsOf(name)}`}
+        title={`Replaces the items. Columns: ${Object.keys(variable.fields ?? {}).join(", ")}`}
+        disabled={action.isBusy}
+        onClick={() => browse({ multiple: true }, onFiles)}
+      >
+        Import CSV…
+      </button>
+      {action.isBusy && <p class="muted clipped">Uploading {current}</p>}
+      <Alert error={action.error} />
+      {rows && <Matches rows={rows} onFiles={(files) => onFiles([rows.original, ...rows.media, ...files])} />}
+      <Warnings warnings={warnings} />
+    </div>
+  );
+}

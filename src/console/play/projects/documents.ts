@@ -1,0 +1,158 @@
+/** Opens documents. Each has an entry in the browser's history, and a project has a URL. */
+import { batch, effect, signal } from "@preact/signals";
+import { asApiError } from "../../shared/api";
+import { type Values, compositionOf, typeFirst } from "../document/composition";
+import * as store from "../state/store";
+import * as ui from "../state/ui";
+import example from "./example.json";
+import * as unsaved from "./unsaved";
+import { fetchProject, replaceText, synchronise, watchOtherTabs } from "./versions";
+
+export const STARTER = JSON.stringify(example, null, 2);
+/** By then, most entrances have ended. */
+const OPENING_SECONDS = 1.5;
+
+/** The state of an entry of the history: the ID of its unsaved work, and the document as it is without any. */
+interface Entry {
+  id: string;
+  origin: store.Origin;
+  entered: Values;
+}
+
+/** False while the browser's storage is too full for the unsaved work. */
+export const isKept = signal(true);
+let isSigningOut = false;
+
+export function urlOf(project?: store.Opened): string {
+  return location.pathname + (project ? `?project=${project.id}` : "");
+}
+
+function remember(): void {
+  const origin = store.origin.value;
+  const entered = store.typed.value;
+  const work = store.isUnsaved.value ? { origin, text: store.text.value, entered } : undefined;
+  if (isSigningOut) return;
+  const { id, isStored } = unsaved.keep(work);
+  isKept.value = isStored;
+  const entry: Entry = { id, origin, entered: work ? {} : entered };
+  // Browsers limit the rate of these calls.
+  if (JSON.stringify(entry) !== JSON.stringify(history.state)) history.replaceState(entry, "", urlOf(origin.project));
+  document.title = `${work ? "• " : ""}${store.title.value ?? "Untitled"} – framelane playground`;
+}
+
+function show({ origin, text, entered }: unsaved.Work, stored?: unsaved.Unsaved): void {
+  const { thumbnail_time, elements } = compositionOf(text) ?? {};
+  unsaved.adopt(stored);
+  batch(() => {
+    store.reset({ ...origin }, text, entered);
+    ui.time.value = typeof thumbnail_time === "number" ? thumbnail_time : elements?.length ? OPENING_SECONDS : 0;
+    ui.batch.value = undefined;
+    ui.typing.value = undefined;
+    ui.message.value = {};
+    ui.closeDialog();
+    ui.showPane("Variables");
+  });
+}
+
+function showSaved(origin: store.Origin, entered: Values = {}): void {
+  show({ origin, text: origin.base, entered });
+}
+
+function resume(stored: unsaved.Unsaved): void {
+  show(stored.work, stored);
+  const { base } = stored.work.origin;
+  ui.tell(
+    "Your unsaved changes are back.",
+    base ? [{ label: "Discard them", accept: () => replaceText(base) }] : undefined,
+  );
+  void synchronise();
+}
+
+/** Adds an entry to the history, so that Back returns to the open document. */
+function leave(): void {
+  if (!isKept.value && !confirm("The browser has no space for your unsaved changes. Discard them?"))
+    throw new Error("Nothing was opened. Save your changes first.");
+  history.pushState(null, "");
+}
+
+export function open(origin: store.Origin, text = origin.base): void {
+  const hasWork = store.isUnsaved.value && isKept.value;
+  leave();
+  show({ origin, text, entered: {} });
+  if (hasWork) ui.tell("Your previous design is kept, unsaved, under Projects.");
+}
+
+export function openUnsaved(stored: unsaved.Unsaved): void {
+  leave();
+  resume(stored);
+}
+
+export async function openProject(id: string): Promise<void> {
+  if (id === store.origin.value.project?.id) return ui.closeDialog();
+  const stored = unsaved.list().find(({ work }) => work.origin.project?.id === id);
+  if (stored) openUnsaved(stored);
+  else open(await fetchProject(id));
+}
+
+/** The composition of the console's "Open in playground", or what 0.1.2 kept for this tab. */
+function handedOver(): unsaved.Work | undefined {
+  const origin = { base: "" };
+  const linked = location.hash.slice(1);
+  if (linked)
+    return { origin, text: JSON.stringify(JSON.parse(decodeURIComponent(linked), typeFirst), null, 2), entered: {} };
+  const text = sessionStorage.getItem("draft");
+  sessionStorage.removeItem("draft");
+  return text ? { origin, text, entered: compositionOf(sessionStorage.getItem("entered") ?? "") ?? {} } : undefined;
+}
+
+/** Shows the document of the history's current entry. Only a project's URL in a new tab needs the server. */
+async function restore(): Promise<void> {
+  const state = history.state as Entry | null;
+  const entry = state && unsaved.isOurs(state.id) ? state : undefined;
+  const id = new URLSearchParams(location.search).get("project");
+  const stored = entry
+    ? unsaved.read(entry.id)
+    : unsaved.list().find(({ work }) => !id || work.origin.project?.id === id);
+  try {
+    const work = handedOver();
+    if (work) show(work);
+    else if (stored) resume(stored);
+    else if (entry?.origin.base) {
+      showSaved(entry.origin, entry.entered);
+      void synchronise({ takesNewer: true });
+    } else showSaved(id ? await fetchProject(id) : { base: STARTER });
+  } catch (error) {
+    if (id && asApiError(error).status !== 404) throw error;
+    showSaved({ base: STARTER });
+    ui.report(error);
+  }
+}
+
+export function loadDocument(workspace: string): Promise<void> {
+  unsaved.setWorkspace(workspace);
+  return restore();
+}
+
+/** Keeps the storage, the URL and the document in step. Returns how to stop. */
+export function watchDocument(): () => void {
+  const listeners = new AbortController();
+  const { signal } = listeners;
+  signal.addEventListener("abort", effect(remember));
+  addEventListener("storage", remember, { signal });
+  addEventListener("popstate", () => ui.task(restore), { signal });
+  addEventListener("beforeunload", (event) => (!isKept.value || ui.uploading.value) && event.preventDefault(), {
+    signal,
+  });
+  watchOtherTabs(signal);
+  return () => listeners.abort();
+}
+
+/** Removes the workspace's unsaved work from the browser, unless the user declines. */
+export function forgetWorkspace(): boolean {
+  const stored = unsaved.list();
+  if (stored.length && !confirm("Signing out removes this workspace's unsaved work from the browser.")) return false;
+  isSigningOut = true;
+  for (const { id } of stored) unsaved.discard(id);
+  history.replaceState(null, "");
+  return true;
+}

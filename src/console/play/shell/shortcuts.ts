@@ -1,0 +1,114 @@
+/** The keys that act on the document and its selection. Those of playback are the monitor's. */
+import { editWords, renameElement } from "../canvas/words";
+import { nudge } from "../commands/align";
+import { forEach } from "../commands/command";
+import { selectable } from "../commands/flow";
+import { group, ungroup } from "../commands/grouping";
+import { duplicate, remove } from "../commands/sequence";
+import { stepped } from "../commands/stacking";
+import { EMPHASES, withStyle } from "../commands/word-styles";
+import { type Composition, parse } from "../document/composition";
+import { type Vector, times } from "../document/geometry";
+import { successorsOf } from "../document/matching";
+import { saveOrAsk } from "../projects/dialogs";
+import { run, select, show, travel } from "../state/dispatch";
+import { placements } from "../state/preview";
+import * as store from "../state/store";
+import * as ui from "../state/ui";
+import { addFiles } from "./drops";
+import { submit } from "./header";
+
+const ARROWS: Record<string, Vector> = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
+const LONG_STEP = 10;
+
+let copied: { serial: number; composition: Composition; selection: string[] } | undefined;
+
+/** Whether a key acts on the selection, and not on a control. */
+export function isShortcut(event: Event): boolean {
+  const target = document.activeElement ?? document.body;
+  if (event.defaultPrevented || document.querySelector("dialog[open]") || target.closest(".typing")) return false;
+  return target === document.body || target.closest(".stage, .timeline, .elements, .toolbar") !== null;
+}
+
+function copy(): void {
+  copied = { serial: store.serial.value, composition: store.composition.value ?? {}, selection: store.selection.value };
+}
+
+function paste(): void {
+  const source = copied?.serial === store.serial.value ? copied : undefined;
+  show((context) => {
+    const successors = successorsOf(source?.composition ?? {}, parse(context.text));
+    const selection = source?.selection.flatMap((path) => successors.get(path) ?? []) ?? [];
+    if (!selection.length) throw new Error("The copied element is not in this design. Copy it again.");
+    return forEach(duplicate)({ ...context, selection });
+  });
+}
+
+/** These also work while a field has the focus, as fields share the document's history. */
+function documentAction({
+  key,
+  ctrlKey,
+  metaKey,
+  altKey,
+  shiftKey,
+  target,
+}: KeyboardEvent): (() => unknown) | undefined {
+  // Windows reports AltGr as Ctrl and Alt.
+  if ((!ctrlKey && !metaKey) || altKey) return undefined;
+  const hasOwnHistory = (target as HTMLElement).closest("dialog, .typing, .naming, .cm-panels, [type=search]");
+  const letter = key.toLowerCase();
+  if (letter === "s") return () => document.querySelector("dialog[open]") ?? saveOrAsk();
+  if (hasOwnHistory) return undefined;
+  if (letter === "z" || letter === "y") return () => travel(letter === "y" || shiftKey ? "redo" : "undo");
+  return key === "Enter" ? submit : undefined;
+}
+
+function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
+  const { key, altKey, shiftKey } = event;
+  const target = event.target as HTMLElement;
+  const chord = (event.ctrlKey || event.metaKey) && key.toLowerCase();
+  const selected = store.selected.value;
+  const arrow = ARROWS[key];
+  if (event.repeat && !arrow) return undefined;
+  if (chord === "a") return () => select(selectable(placements.value).map(({ box }) => box.path));
+  if (!selected) return undefined;
+  if (chord === "c" && !getSelection()?.toString()) return copy;
+  if (chord === "d") return () => show(forEach(duplicate));
+  const emphasis = chord && store.elements.value.get(selected)?.type === "text" && EMPHASES[chord];
+  if (emphasis) return () => run(({ text }) => ({ text: withStyle(text, selected, emphasis), selected }));
+  if (key === "F2") return () => renameElement(selected);
+  if (chord === "g") return () => run(shiftKey ? ungroup : group);
+  if (key === "Delete" || key === "Backspace") return () => run(forEach(remove));
+  if (key === "Escape") return () => select([]);
+  if (key === "Enter" && !target.closest("button")) return () => editWords(selected);
+  if (arrow?.[1] && altKey) return () => run(stepped(arrow[1]));
+  // In the timeline, and on footage that fills the canvas, the arrows step through frames.
+  const isMovable = placements.value.some(({ box, fillsCanvas }) => box.path === selected && !fillsCanvas);
+  if (!arrow || altKey || !isMovable || target.closest(".timeline, .outline")) return undefined;
+  return () => run(nudge(placements.value, store.selection.value, times(arrow, shiftKey ? LONG_STEP : 1)));
+}
+
+/** Returns how to stop. */
+export function watchKeys(): () => void {
+  function onKeyDown(event: KeyboardEvent): void {
+    const action = documentAction(event) ?? (isShortcut(event) && !ui.typing.value && selectionAction(event));
+    if (!action) return;
+    event.preventDefault();
+    event.stopPropagation();
+    action();
+  }
+  function onPaste(event: ClipboardEvent): void {
+    const files = [...(event.clipboardData?.files ?? [])];
+    if (!isShortcut(event)) return;
+    event.preventDefault();
+    if (copied) paste();
+    else if (files.length) addFiles(files);
+  }
+  const listeners = new AbortController();
+  const options = { capture: true, signal: listeners.signal };
+  addEventListener("keydown", onKeyDown, options);
+  addEventListener("paste", onPaste, options);
+  // Something else may be copied in another window.
+  addEventListener("blur", ({ target }) => target === window && (copied = undefined), options);
+  return () => listeners.abort();
+}

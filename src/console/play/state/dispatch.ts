@@ -1,0 +1,231 @@
+/**
+ * Runs commands on the store. A command takes effect immediately, with estimates for the layouts that the server has
+ * not computed yet. It runs again once they have arrived, and if its result differs, so do the commands after it.
+ */
+import { batch, effect, signal } from "@preact/signals";
+import { type Command, type Context, type Edit, type Inspection, spanOf } from "../commands/command";
+import { repaired } from "../commands/overlays";
+import { compositionOf, elementsOf, parse } from "../document/composition";
+import { estimate } from "../document/estimate";
+import { type Answer, answerOf, frame, inspect, isCurrent, layout } from "./preview";
+import { lengthOf } from "./sources";
+import * as store from "./store";
+import * as ui from "./ui";
+
+interface Attempt {
+  edit?: Edit;
+  error?: unknown;
+  /** Fetches what it had to estimate. */
+  requests: (() => Promise<unknown>)[];
+}
+
+/** The commands that may have to run again, by step. */
+const replays = new Map<number, (text: string) => Attempt>();
+/** Nothing stands for a failed request, after which the estimate stays. */
+const answers = new Map<string, Answer | undefined>();
+let reconciling = Promise.resolve();
+
+export const isReconciling = signal(false);
+
+/** Resolves when no step rests on an estimate that the server may still correct. */
+export function settled(): Promise<void> {
+  return reconciling;
+}
+
+/** Binds a command to the present selection, values and playhead. */
+function bound(command: Command): (text: string) => Attempt {
+  const drawn = frame.value;
+  const values = store.values.value;
+  const time = ui.time.value;
+  const scope = { selected: store.selected.value, selection: store.selection.value, time };
+  const keyOf = (text: string): string => JSON.stringify([time, values]) + text;
+  return (text) => {
+    const missing = new Set<string>();
+    function inspectNow(text: string): Inspection {
+      const isDrawn = drawn?.text === text && drawn.values === values && drawn.time === time;
+      const answer = isDrawn ? answerOf(drawn) : answers.get(keyOf(text));
+      if (!isDrawn && !answers.has(keyOf(text))) missing.add(text);
+      return {
+        layout: answer?.layout ?? estimate(parse(text), drawn, time, lengthOf),
+        isValid: !answer || answer.layout !== undefined,
+        problems: answer?.problems ?? [],
+      };
+    }
+    const context: Context = { ...scope, text, inspect: inspectNow };
+    const attempt: Attempt = { requests: [] };
+    try {
+      attempt.edit = command(context);
+    } catch (error) {
+      attempt.error = error;
+    }
+    attempt.requests = [...missing].map(
+      (text) => async () => answers.set(keyOf(text), await inspect(text, values, time).catch(() => undefined)),
+    );
+    return attempt;
+  };
+}
+
+/** Equal for texts in which a path means the same element. */
+function structureOf(text: string): string {
+  return JSON.stringify([...elementsOf(compositionOf(text))].map(([path, { type }]) => [path, type]));
+}
+
+/** Gives a step its exact text. The estimate stays if the later steps cannot be repeated on that. */
+function correct(step: store.Step, later: store.Step[], text: string): boolean {
+  const texts = new Map([[step.id, text]]);
+  let previous = { estimated: step.text, exact: text };
+  for (const next of later) {
+    const exact = replays.get(next.id)?.(previous.exact).edit?.text;
+    if (exact === undefined || structureOf(previous.estimated) !== structureOf(previous.exact)) return false;
+    texts.set(next.id, exact);
+    previous = { estimated: next.text, exact };
+  }
+  store.rewrite(texts);
+  return true;
+}
+
+async function reconcile(): Promise<void> {
+  // The loop also visits the steps that are added while it waits.
+  for (const [id, replay] of replays) {
+    for (;;) {
+      const index = store.steps.value.findIndex((step) => step.id === id);
+      const [before, step, ...later] = index > 0 ? store.steps.value.slice(index - 1) : [];
+      if (!before || !step) break;
+      const { edit, error, requests } = replay(before.text);
+      if (requests.length) {
+        await Promise.all(requests.map((request) => request()));
+        continue;
+      }
+      const text = edit?.text ?? before.text;
+      if (text !== step.text && correct(step, later, text)) {
+        if (!edit) ui.report(error);
+        else if (edit.note) announce(edit);
+      }
+      break;
+    }
+  }
+  replays.clear();
+  answers.clear();
+  isReconciling.value = false;
+}
+
+function announce({ note, offers = [] }: Edit): void {
+  const buttons = offers.map(({ label, command, isInstead }) => ({
+    label,
+    accept(): void {
+      if (isInstead) store.undo();
+      show(command);
+    },
+  }));
+  ui.message.value = { note, offers: buttons };
+}
+
+/** Makes one undo step of a command, or throws. A step of the same `group` directly before it is replaced. */
+function commit(command: Command, group?: string): Edit {
+  const replay = bound(command);
+  const before = store.startOf(group);
+  const { edit, error, requests } = replay(before.text);
+  if (!edit) throw error;
+  const keepsSelection = edit.selected === store.selected.value;
+  const selection = edit.selection ?? (keepsSelection ? store.selection.value : [edit.selected]);
+  batch(() => {
+    announce(edit);
+    if (!keepsSelection && edit.selected && !group) ui.side.value = "Properties";
+    if (edit.text === store.text.value && !edit.enter) return store.amend({ selection });
+    const id = store.push(
+      { text: edit.text, entered: edit.enter?.(before.entered) ?? before.entered, selection },
+      group,
+    );
+    if (requests.length || isReconciling.value) replays.set(id, replay);
+  });
+  if (replays.size && !isReconciling.value) {
+    isReconciling.value = true;
+    reconciling = reconcile();
+  }
+  if (edit.typing) ui.typing.value = edit.typing;
+  if (edit.time !== undefined) ui.time.value = edit.time;
+  return edit;
+}
+
+function seekInto(path: string): void {
+  const time = ui.time.value;
+  const duration = layout.value?.duration ?? 0;
+  const span = spanOf(layout.value, path, time);
+  if (!span || span.start >= duration || store.elements.value.get(path)?.type === "audio") return;
+  if (time < span.start || time >= span.end) ui.time.value = (span.start + Math.min(span.end, duration)) / 2;
+}
+
+/** Moves the playhead into an element, and again with the exact times, unless the user has gone on by then. */
+function reveal(path: string): void {
+  seekInto(path);
+  const { id } = store.present.value;
+  const time = ui.time.value;
+  effect(function () {
+    const isWanted = store.present.value.id === id && store.selected.value === path && ui.time.value === time;
+    if (isWanted && (!isCurrent.value || isReconciling.value)) return;
+    this.dispose();
+    if (isWanted) seekInto(path);
+  });
+}
+
+function reported(work: () => unknown): void {
+  try {
+    work();
+  } catch (error) {
+    ui.report(error);
+  }
+}
+
+/** Runs a command whose result stands as it is, such as typed input. */
+export function input(command: Command, group?: string): void {
+  reported(() => commit(command, group));
+}
+
+/** Runs a command, and the repairs that follow it. */
+export function run(command: Command): void {
+  input((context) => repaired(context, command(context)));
+}
+
+/** Like `run`, and moves the playhead into the element that the command selects. Throws if it fails. */
+export function apply(command: Command): void {
+  const edit = commit((context) => repaired(context, command(context)));
+  if (edit.time === undefined) reveal(edit.selected);
+}
+
+/** `apply` for a button. */
+export function show(command: Command): void {
+  reported(() => apply(command));
+}
+
+/** Changes the entered values. */
+export function enter(update: Edit["enter"], group?: string): void {
+  input(({ text, selected }) => ({ text, selected, enter: update }), group);
+}
+
+export function travel(direction: "undo" | "redo"): void {
+  ui.message.value = {};
+  store[direction]();
+}
+
+export function select(selection: string[]): void {
+  batch(() => {
+    store.amend({ selection, group: undefined });
+    ui.side.value = selection.length ? "Properties" : "Variables";
+  });
+}
+
+/** Selects an element, and moves the playhead into it. */
+export function focus(path: string): void {
+  select([path]);
+  reveal(path);
+}
+
+/** Whether a click adds to the selection. */
+export function isAdding({ shiftKey, ctrlKey, metaKey }: MouseEvent): boolean {
+  return shiftKey || ctrlKey || metaKey;
+}
+
+export function toggle(path: string): void {
+  const selection = store.selection.value;
+  select(selection.includes(path) ? selection.filter((other) => other !== path) : [...selection, path]);
+}

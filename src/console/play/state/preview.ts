@@ -1,0 +1,203 @@
+/** Validation and frames that follow the store and the playhead. */
+import { computed, effect, signal } from "@preact/signals";
+import { type ApiError, type DryRun, type PreviewImage, type Problem, asApiError, request } from "../../shared/api";
+import { sleep } from "../../shared/hooks";
+import { type Composition, type Values, asVideo, parse } from "../document/composition";
+import { estimate } from "../document/estimate";
+import { type Known, type Layout, joined } from "../document/layout";
+import { placementsOf } from "../document/placement";
+import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
+import { AS_JPEG, RETRY, imageOf } from "./images";
+import { lengthOf } from "./sources";
+import * as store from "./store";
+import { time } from "./ui";
+
+const TYPING_PAUSE_MS = 150;
+const RETRY_MS = 3000;
+const MIN_WIDTH = 16;
+
+interface Validation {
+  /** The document's. */
+  serial: number;
+  text: string;
+  values?: Values;
+  diagnostics: Diagnostic[];
+  /** What the composition expands to, if it is valid. */
+  expanded?: Composition;
+}
+
+/** A valid composition at one time. */
+export interface Frame extends Validation, Known {
+  time: number;
+  url: string;
+  /** The `preview_width` of its request. */
+  width: number;
+  warnings: PreviewImage["warnings"];
+}
+
+/** What the server says about a text. An invalid one has no layout. */
+export interface Answer {
+  layout?: Layout;
+  problems: Problem[];
+}
+
+const validation = signal<Validation>();
+const lastFrame = signal<Frame>();
+/** The problems that drawing has found, which include those of validation. */
+const findings = signal<Validation>();
+const redraws = signal(0);
+
+/** The space for the preview, in device pixels. */
+export const viewSize = signal({ width: 640, height: 360 });
+export const error = signal<ApiError>();
+/** The last one that was drawn of this document. */
+export const frame = computed(() => (lastFrame.value?.serial === store.serial.value ? lastFrame.value : undefined));
+export const isCurrent = computed(() => isOfPresent(frame.value));
+export const checked = computed(() => {
+  const latest =
+    findings.value && findings.value.expanded === validation.value?.expanded ? findings.value : validation.value;
+  return latest?.serial === store.serial.value ? latest : undefined;
+});
+/** What the text and values expand to, once they are known to be valid. */
+export const expanded = computed(() => (isOfPresent(validation.value) ? validation.value?.expanded : undefined));
+/** The layout of the store's text: the server's, or until that arrives an estimate. */
+export const layout = computed(() => {
+  const composition = store.composition.value;
+  if (frame.value?.text === store.text.value) return frame.value.layout;
+  return composition && estimate(composition, frame.value, time.value, lengthOf);
+});
+export const placements = computed(() =>
+  layout.value ? placementsOf(store.composition.value ?? {}, layout.value) : [],
+);
+
+function isOfPresent(result?: Validation): boolean {
+  return result?.text === store.text.value && result.values === store.values.value;
+}
+
+/** Draws the frame again, with what a render has cached since. */
+export function redraw(): void {
+  redraws.value++;
+}
+
+/** Runs `work` for the latest inputs, one request at a time, and retries transient failures. Returns how to stop. */
+function follow<T>(inputs: () => T, work: (inputs: T) => Promise<void>, delayMs: number): () => void {
+  let queue = Promise.resolve();
+  return effect(() => {
+    const latest = inputs();
+    let isStale = false;
+    async function run(): Promise<void> {
+      while (!isStale) {
+        try {
+          await work(latest);
+          error.value = undefined;
+          return;
+        } catch (cause) {
+          error.value = asApiError(cause);
+          if (![0, 409, 429, 502, 503].includes(error.value.status)) return;
+          await sleep(RETRY_MS);
+        }
+      }
+    }
+    setTimeout(() => {
+      queue = queue.then(run);
+    }, delayMs);
+    return () => {
+      isStale = true;
+    };
+  });
+}
+
+async function validate(input: Omit<Validation, "diagnostics">): Promise<void> {
+  const { text, values } = input;
+  const syntax = syntaxError(text);
+  if (syntax) return void (validation.value = { ...input, diagnostics: [syntax] });
+  const body = { ...parse(text), ...(values && { values }), dry_run: true };
+  const { valid, violations, expanded } = await request<DryRun>("POST", "v1/preview", body);
+  validation.value = {
+    ...input,
+    diagnostics: locate(text, violations),
+    ...(valid && { expanded: expanded ?? parse(text) }),
+  };
+}
+
+export function frameRequest(text: string, values: Values | undefined, at: number, width: number): Composition {
+  return { ...asVideo(parse(text)), ...(values && { values }), at, layout: true, preview_width: width };
+}
+
+/** The details of an error that is about the composition. Others are thrown again. */
+function violationsOf(error: unknown): Violation[] {
+  const { status, details } = asApiError(error);
+  if (status !== 422 && status !== 404) throw error;
+  return details.map((detail) => ({ ...detail, severity: "error" }));
+}
+
+/** The width at which the view shows the canvas. The size may be that of an earlier frame, unless it is stated. */
+const displayWidth = computed(() => {
+  const { width, height } = { ...frame.value?.layout, ...validation.value?.expanded };
+  const ratio = Number(width) / Number(height) || 16 / 9;
+  return Math.max(MIN_WIDTH, Math.ceil(Math.min(viewSize.value.width, viewSize.value.height * ratio)));
+});
+
+async function draw({ valid, time, width }: { valid?: Validation; time: number; width: number }): Promise<void> {
+  if (!valid?.expanded) return;
+  const { text, values, expanded } = valid;
+  try {
+    const drawn = await request<PreviewImage>("POST", "v1/preview", frameRequest(text, values, time, width), AS_JPEG);
+    if (!drawn.layout) throw new Error("The preview has no layout.");
+    const { warnings } = drawn;
+    const composition = parse(text);
+    const layout = joined(drawn.layout, composition, expanded, time);
+    const url = URL.createObjectURL(imageOf(drawn));
+    const previous = lastFrame.value?.url ?? "";
+    // An image element may still be loading it.
+    setTimeout(() => URL.revokeObjectURL(previous), RETRY_MS);
+    lastFrame.value = { ...valid, composition, layout, time, width, warnings, url };
+    findings.value = {
+      ...valid,
+      diagnostics: locate(
+        text,
+        warnings.map((one) => ({ ...one, severity: "warning" })),
+      ),
+    };
+  } catch (error) {
+    findings.value = { ...valid, diagnostics: locate(text, violationsOf(error)) };
+  }
+}
+
+export function answerOf({ layout, warnings }: Frame): Answer {
+  return { layout, problems: warnings };
+}
+
+export async function inspect(text: string, values: Values | undefined, time: number): Promise<Answer> {
+  const body = frameRequest(text, values, time, MIN_WIDTH);
+  const { valid, violations, expanded } = await request<DryRun>(
+    "POST",
+    "v1/preview",
+    { ...body, dry_run: true },
+    RETRY,
+  );
+  if (!valid) return { problems: violations.filter(({ severity }) => severity === "error") };
+  try {
+    const { layout, warnings } = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, ...AS_JPEG });
+    return { layout: layout ? joined(layout, body, expanded ?? body, time) : undefined, problems: warnings };
+  } catch (error) {
+    return { problems: violationsOf(error) };
+  }
+}
+
+/** Returns how to stop. */
+export function startPreviews(): () => void {
+  const stops = [
+    follow(
+      () => ({ serial: store.serial.value, text: store.text.value, values: store.values.value }),
+      validate,
+      TYPING_PAUSE_MS,
+    ),
+    follow(
+      () => ({ valid: validation.value, time: time.value, width: displayWidth.value, redraws: redraws.value }),
+      draw,
+      0,
+    ),
+  ];
+  return () => stops.forEach((stop) => stop());
+}
