@@ -10,7 +10,7 @@ import { successorsOf } from "../document/matching";
 import { Swatch } from "../inspector/colors";
 import { declareTyped } from "../inspector/naming";
 import { enteredAt, parsedAs, setValue } from "../inspector/variables";
-import { input } from "../state/dispatch";
+import { run } from "../state/dispatch";
 import { placements } from "../state/preview";
 import { shownAt } from "../state/shown";
 import * as store from "../state/store";
@@ -38,7 +38,7 @@ function startOf(path: string): Session {
   function edit(change: (text: string, path: string) => string, group?: string): void {
     const path = successorsOf(last.composition, store.composition.value ?? {}).get(last.path);
     if (!path) return;
-    input(({ text }) => ({ text: change(text, path), selected: path }), group);
+    run(({ text }) => ({ text: change(text, path), selected: path }), { isVerbatim: true, group });
     last = { path, composition: store.composition.value ?? {} };
   }
   function write(typed: string): void {

@@ -46,6 +46,10 @@ export interface Edit {
 /** It may run several times, so it has no side effects. It throws to tell the user why it does not apply. */
 export type Command = (context: Context) => Edit;
 
+export function changeValues(enter: Edit["enter"]): Command {
+  return ({ text, selected }) => ({ text, selected, enter });
+}
+
 export function layoutOf({ text, inspect }: Context): Layout {
   return inspect(text).layout;
 }

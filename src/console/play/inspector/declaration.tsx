@@ -8,7 +8,7 @@ import { expectFree, nameOf } from "../commands/declare";
 import { withUsesRenamed, withVariableRenamed } from "../commands/renaming";
 import { type Values, type Variable, asText } from "../document/composition";
 import { withFields, without } from "../document/json";
-import { apply } from "../state/dispatch";
+import { runOrThrow } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 
@@ -40,7 +40,7 @@ function Declaration({ name, variable }: { name: string; variable: Variable }): 
   });
   function submit(event: Event): void {
     event.preventDefault();
-    action.run(() => apply(update));
+    action.run(() => runOrThrow(update, { reveals: true }));
   }
   return (
     <Dialog title="Variable" onClose={ui.closeDialog}>
@@ -71,7 +71,12 @@ function Declaration({ name, variable }: { name: string; variable: Variable }): 
         <Alert error={action.error} />
         <div class="row">
           <button class="primary">Apply</button>
-          <button type="button" class="danger" disabled={isUsed} onClick={() => action.run(() => apply(remove))}>
+          <button
+            type="button"
+            class="danger"
+            disabled={isUsed}
+            onClick={() => action.run(() => runOrThrow(remove, { reveals: true }))}
+          >
             Remove
           </button>
           {isUsed && <small class="muted">To remove it, first detach or delete what uses it.</small>}

@@ -2,11 +2,12 @@
 import type { JSX } from "preact";
 import { download } from "../../shared/api";
 import { asCsv, shapeOf, withoutColumns } from "../batches/csv";
+import { changeValues } from "../commands/command";
 import type { Composition } from "../document/composition";
 import { wordsOf } from "../document/labels";
 import { sharedValues, without } from "../document/values";
 import { addFiles } from "../shell/drops";
-import { enter } from "../state/dispatch";
+import { run } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { sampleFile } from "../state/upload";
@@ -50,7 +51,7 @@ export function Form({ template, fonts }: { template: Composition; fonts: string
             <button
               key={name}
               title={`Reset ${wordsOf(name)}`}
-              onClick={() => enter((entered) => without(entered, [name]))}
+              onClick={() => run(changeValues((entered) => without(entered, [name])))}
             >
               {wordsOf(name)} <span aria-hidden="true">×</span>
             </button>

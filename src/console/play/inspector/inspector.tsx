@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { forEach } from "../commands/command";
 import { duplicate, remove } from "../commands/sequence";
 import { neighbourOf, stepped } from "../commands/stacking";
-import { run, select, show } from "../state/dispatch";
+import { run, select } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { IconButton } from "../widgets/icons";
@@ -42,7 +42,7 @@ export function Inspector(): JSX.Element {
           label="Duplicate"
           shortcut="Ctrl-D"
           isDisabled={!selected}
-          onClick={() => show(forEach(duplicate))}
+          onClick={() => run(forEach(duplicate), { reveals: true })}
         />
         <IconButton
           icon="bin"

@@ -13,7 +13,7 @@ import { steps } from "../document/composition";
 import { difference, elementAt, nodeAt } from "../document/json";
 import type { Schema } from "../document/schema";
 import { onDrop } from "../shell/drops";
-import { input, select } from "../state/dispatch";
+import { run, select } from "../state/dispatch";
 import { checked } from "../state/preview";
 import * as store from "../state/store";
 import { completion } from "./completion";
@@ -45,7 +45,7 @@ function onUpdate({ docChanged, selectionSet, state, transactions }: ViewUpdate)
   if (!docChanged) return select(selected ? [selected] : []);
   if (performance.now() - lastInput > PAUSE_MS) store.endGroup();
   lastInput = performance.now();
-  input(() => ({ text, selected }), "JSON");
+  run(() => ({ text, selected }), { isVerbatim: true, group: "JSON" });
 }
 
 function follow(view: EditorView): void {

@@ -20,7 +20,7 @@ import { withFields } from "../document/json";
 import { listOf } from "../document/labels";
 import { placementsOf } from "../document/placement";
 import { withTwinsRestyled } from "../document/twins";
-import { apply, focus, run } from "../state/dispatch";
+import { focus, run, runOrThrow } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 
@@ -84,7 +84,7 @@ export function Naming({
     ui.showPane("Properties");
     // A text is measured where it shows.
     if (store.selection.value.length === 1) focus(store.selected.value);
-    action.run(() => apply(bind(path, name, declaration)));
+    action.run(() => runOrThrow(bind(path, name, declaration), { reveals: true }));
   }
   function submit(event: Event): void {
     event.preventDefault();

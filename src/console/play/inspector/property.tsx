@@ -27,7 +27,7 @@ import { successorsOf } from "../document/matching";
 import type { Schema } from "../document/schema";
 import { withTwinsRestyled } from "../document/twins";
 import { addFiles, replacing, slotAt } from "../shell/drops";
-import { input, run } from "../state/dispatch";
+import { run } from "../state/dispatch";
 import { placements } from "../state/preview";
 import { shownAt } from "../state/shown";
 import * as store from "../state/store";
@@ -71,7 +71,10 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
 
 /** Applies a change of the text to the whole selection, as one undo step or as part of `group`. */
 export function change({ selected }: Panel, edit: (text: string) => string, group?: string): void {
-  input(({ text, selection }) => ({ text: withTwinsRestyled(text, edit(text), selected, selection), selected }), group);
+  run(({ text, selection }) => ({ text: withTwinsRestyled(text, edit(text), selected, selection), selected }), {
+    isVerbatim: true,
+    group,
+  });
 }
 
 /** The values that a field offers, with their labels. */

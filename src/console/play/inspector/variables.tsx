@@ -2,10 +2,11 @@
 import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
+import { changeValues } from "../commands/command";
 import { entering } from "../document/bindings";
 import { type Values, type Variable, asText, pathOf, valueAt } from "../document/composition";
 import { wordsOf } from "../document/labels";
-import { enter } from "../state/dispatch";
+import { run } from "../state/dispatch";
 import * as store from "../state/store";
 import { IconButton } from "../widgets/icons";
 import { MediaInput } from "../widgets/media";
@@ -45,7 +46,7 @@ export function enteredAt([name = "", ...rest]: JSONPath): unknown {
 
 /** Typed input is one undo step until its field loses the focus. */
 export function setValue(location: JSONPath, value: unknown, kind?: "typed"): void {
-  enter(entering(store.template.value ?? {}, location, value), kind && pathOf(location));
+  run(changeValues(entering(store.template.value ?? {}, location, value)), { group: kind && pathOf(location) });
 }
 
 /** The value of typed text. An empty field means the default. */

@@ -3,7 +3,7 @@ import { batch, computed, signal } from "@preact/signals";
 import { type EditResult, type Project, asApiError, request, send } from "../../shared/api";
 import { compositionOf, parse } from "../document/composition";
 import { listOf, wordsOf } from "../document/labels";
-import { input, settled } from "../state/dispatch";
+import { run, settled } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { checkChanges } from "./saving";
@@ -46,7 +46,7 @@ function inTurn(work: (isOpen: () => boolean) => Promise<void>): Promise<void> {
 
 /** Replaces the composition and the entered values, as an undo step. */
 export function replaceText(text: string, note?: string): void {
-  input(() => ({ text, selected: "", enter: () => ({}), note }));
+  run(() => ({ text, selected: "", enter: () => ({}), note }), { isVerbatim: true });
 }
 
 export function takeVersion(version: Version): void {

@@ -27,7 +27,7 @@ import { successorsOf } from "../document/matching";
 import { described } from "../document/media";
 import { sharedValues } from "../document/values";
 import { open } from "../projects/documents";
-import { apply, run } from "../state/dispatch";
+import { run, runOrThrow } from "../state/dispatch";
 import { placements } from "../state/preview";
 import { type Shown, shownAt } from "../state/shown";
 import * as store from "../state/store";
@@ -147,11 +147,16 @@ async function addMedia(files: File[], target: Target): Promise<void> {
       const isTyping =
         document.activeElement?.matches(".properties :is(input, textarea)") && store.present.value.id !== step;
       if (!paths.length)
-        apply((context) => {
-          const edit = command(context);
-          const kept = isTyping ? successorsOf(parse(context.text), parse(edit.text)).get(context.selected) : undefined;
-          return { ...edit, selected: kept ?? edit.selected, time: index || isTyping ? context.time : undefined };
-        });
+        runOrThrow(
+          (context) => {
+            const edit = command(context);
+            const kept = isTyping
+              ? successorsOf(parse(context.text), parse(edit.text)).get(context.selected)
+              : undefined;
+            return { ...edit, selected: kept ?? edit.selected, time: index || isTyping ? context.time : undefined };
+          },
+          { reveals: true },
+        );
       else
         run(({ text: original, selected }) => {
           const text = paths.reduce(

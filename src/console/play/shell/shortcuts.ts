@@ -11,7 +11,7 @@ import { type Composition, parse } from "../document/composition";
 import { type Vector, times } from "../document/geometry";
 import { successorsOf } from "../document/matching";
 import { saveOrAsk } from "../projects/dialogs";
-import { run, select, show, travel } from "../state/dispatch";
+import { run, select, travel } from "../state/dispatch";
 import { placements } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -36,12 +36,15 @@ function copy(): void {
 
 function paste(): void {
   const source = copied?.serial === store.serial.value ? copied : undefined;
-  show((context) => {
-    const successors = successorsOf(source?.composition ?? {}, parse(context.text));
-    const selection = source?.selection.flatMap((path) => successors.get(path) ?? []) ?? [];
-    if (!selection.length) throw new Error("The copied element is not in this design. Copy it again.");
-    return forEach(duplicate)({ ...context, selection });
-  });
+  run(
+    (context) => {
+      const successors = successorsOf(source?.composition ?? {}, parse(context.text));
+      const selection = source?.selection.flatMap((path) => successors.get(path) ?? []) ?? [];
+      if (!selection.length) throw new Error("The copied element is not in this design. Copy it again.");
+      return forEach(duplicate)({ ...context, selection });
+    },
+    { reveals: true },
+  );
 }
 
 /** These also work while a field has the focus, as fields share the document's history. */
@@ -73,7 +76,7 @@ function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   if (chord === "a") return () => select(selectable(placements.value).map(({ box }) => box.path));
   if (!selected) return undefined;
   if (chord === "c" && !getSelection()?.toString()) return copy;
-  if (chord === "d") return () => show(forEach(duplicate));
+  if (chord === "d") return () => run(forEach(duplicate), { reveals: true });
   const emphasis = chord && store.elements.value.get(selected)?.type === "text" && EMPHASES[chord];
   if (emphasis) return () => run(({ text }) => ({ text: withStyle(text, selected, emphasis), selected }));
   if (key === "F2") return () => renameElement(selected);

@@ -22,7 +22,7 @@ import {
 } from "../document/composition";
 import { type Cut, cutsOf } from "../document/cuts";
 import { wordsOf } from "../document/labels";
-import { show } from "../state/dispatch";
+import { run } from "../state/dispatch";
 import { layout } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -43,7 +43,7 @@ function setDialog(dialog: JSX.Element): void {
 
 function apply(command: Command): void {
   close();
-  show(command);
+  run(command, { reveals: true });
 }
 
 function add(preset: Element): Command {
@@ -54,7 +54,7 @@ function addImage(): void {
   browse({ accept: "image/*,.heic" }, ([file]) =>
     ui.task(async () => {
       const { source_url } = await uploadForDocument(file);
-      show(add({ ...PRESETS.image, name: file.name, source_url }));
+      run(add({ ...PRESETS.image, name: file.name, source_url }), { reveals: true });
     }),
   );
 }
@@ -71,7 +71,9 @@ function applyEffect(type: string): void {
   ui.task(async () => {
     const { source_url } = await uploadForDocument(await sampleFile("media/photo-1.jpg"));
     const photo = { type: "image", source_url, duration: "end", fit: "cover", z_index: -1, effects: [{ type }] };
-    show(({ text }) => inserted(text, childPath("", childrenOf(parse(text), "").size), inline(photo)));
+    run(({ text }) => inserted(text, childPath("", childrenOf(parse(text), "").size), inline(photo)), {
+      reveals: true,
+    });
   });
 }
 

@@ -114,13 +114,13 @@ function announce({ note, offers = [] }: Edit): void {
     label,
     accept(): void {
       if (isInstead) store.undo();
-      show(command);
+      run(command, { reveals: true });
     },
   }));
   ui.message.value = { note, offers: buttons };
 }
 
-/** Makes one undo step of a command, or throws. A step of the same `group` directly before it is replaced. */
+/** Makes one undo step of a command, or throws. */
 function commit(command: Command, group?: string): Edit {
   const replay = bound(command);
   const before = store.startOf(group);
@@ -168,38 +168,27 @@ function reveal(path: string): void {
   });
 }
 
-function reported(work: () => unknown): void {
+interface Options {
+  /** Skips the repairs that follow a command, as typed input needs. */
+  isVerbatim?: boolean;
+  /** A step of the same group directly before this one is replaced. */
+  group?: string;
+  /** Moves the playhead into the element that the command selects. */
+  reveals?: boolean;
+}
+
+/** Runs a command, for a caller that shows its error itself. */
+export function runOrThrow(command: Command, { isVerbatim, group, reveals }: Options = {}): void {
+  const edit = commit(isVerbatim ? command : (context) => repaired(context, command(context)), group);
+  if (reveals && edit.time === undefined) reveal(edit.selected);
+}
+
+export function run(command: Command, options?: Options): void {
   try {
-    work();
+    runOrThrow(command, options);
   } catch (error) {
     ui.report(error);
   }
-}
-
-/** Runs a command whose result stands as it is, such as typed input. */
-export function input(command: Command, group?: string): void {
-  reported(() => commit(command, group));
-}
-
-/** Runs a command, and the repairs that follow it. */
-export function run(command: Command): void {
-  input((context) => repaired(context, command(context)));
-}
-
-/** Like `run`, and moves the playhead into the element that the command selects. Throws if it fails. */
-export function apply(command: Command): void {
-  const edit = commit((context) => repaired(context, command(context)));
-  if (edit.time === undefined) reveal(edit.selected);
-}
-
-/** `apply` for a button. */
-export function show(command: Command): void {
-  reported(() => apply(command));
-}
-
-/** Changes the entered values. */
-export function enter(update: Edit["enter"], group?: string): void {
-  input(({ text, selected }) => ({ text, selected, enter: update }), group);
 }
 
 export function travel(direction: "undo" | "redo"): void {

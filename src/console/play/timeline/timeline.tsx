@@ -272,7 +272,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
           label="Overlay"
           caption="Overlay"
           isDisabled={!isChained}
-          onClick={() => dispatch.show(overlay)}
+          onClick={() => dispatch.run(overlay, { reveals: true })}
         />
         <IconButton
           icon="bin"
