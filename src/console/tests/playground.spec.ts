@@ -268,7 +268,7 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await expect(page.getByRole("heading", { level: 1 })).toHaveText(MARKUP);
   await expectDraft(page).toHaveProperty("variables", {
     ...variables,
-    tint: { ...variables.tint, default: "blue", example: "blue" },
+    tint: { ...variables.tint, example: "blue" },
   });
 
   const drop = (rows) =>

@@ -41,7 +41,7 @@ test("saving writes the form's valid values, and opening restores them", async (
     logo: { type: "url", default: null },
     lines: { type: "list", fields: { say: { type: "text", default: null } }, example: [{ say: "Hi" }] },
   };
-  const template = { variables, values: { brand_color: "lime" }, background_color: "{{brand_color}}", ...title() };
+  const template = { variables, background_color: "{{brand_color}}", ...title() };
   const field = (label) => form(page).getByLabel(label, { exact: true });
   const dialog = page.getByRole("dialog");
   async function save() {
@@ -71,9 +71,9 @@ test("saving writes the form's valid values, and opening restores them", async (
   const saved = await draft(page);
   expect(saved.variables).toEqual({
     name: { ...variables.name, example: "Ana" },
-    brand_color: { type: "color", default: "#0000ff", example: "#0000ff" },
+    brand_color: { type: "color", default: "red", example: "#0000ff" },
     note: { type: "text", default: null },
-    logo: { type: "url", default: source_url, example: source_url },
+    logo: { type: "url", default: null, example: source_url },
     lines: { ...variables.lines, example: [{}] },
   });
   expect(await draftText(page)).toContain(JSON.stringify(template.elements));

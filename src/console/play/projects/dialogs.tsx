@@ -186,11 +186,6 @@ export function Conflict(): JSX.Element | null {
   );
 }
 
-function effectOf({ variable, value }: Change): string {
-  if (value === null) return "Example removed";
-  return variable.default === undefined ? "Example only: it stays required" : "Example and default";
-}
-
 function Changes({ changes }: { changes: Change[] }): JSX.Element | null {
   if (!changes.length) return null;
   return (
@@ -200,7 +195,7 @@ function Changes({ changes }: { changes: Change[] }): JSX.Element | null {
         {changes.map((change) => (
           <div key={change.name}>
             <NamedValue {...change} />
-            <dd class="muted">{effectOf(change)}</dd>
+            <dd class="muted">{change.value === null ? "Example removed" : "Example only"}</dd>
           </div>
         ))}
       </dl>

@@ -1,8 +1,17 @@
-/** Writes the form's values into a template's declarations. */
+/** Writes the form's values into a template: as examples, which no render uses, and on request as defaults. */
 import { type DryRun, request } from "../../shared/api";
-import { type Values, type Variable, compositionOf, isObject, parse, steps } from "../document/composition";
+import {
+  type Composition,
+  type Values,
+  type Variable,
+  compositionOf,
+  isObject,
+  parse,
+  steps,
+} from "../document/composition";
 import { withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
+import { valuesOf } from "../document/values";
 
 export interface Change {
   name: string;
@@ -25,26 +34,37 @@ function declarable(value: unknown, { fields }: Variable): unknown {
     );
 }
 
-/** The text whose form shows `entered` when it is opened, and the variables that this changes. */
+/** The text with `entered` as its examples, and the variables that this changes. */
 export function withEntered(text: string, entered: Values): { text: string; changes: Change[] } {
-  const { variables, values } = compositionOf(text) ?? {};
+  const { variables } = compositionOf(text) ?? {};
   const changes: Change[] = [];
   for (const [name, variable] of Object.entries(variables ?? {})) {
     if (!Object.hasOwn(entered, name) || !isObject(variable)) continue;
     const before = text;
     const value = declarable(entered[name] ?? null, variable);
-    const write = (path: string[], current: unknown): void => {
-      if (value === null) text = without(text, path);
-      else if (JSON.stringify(value) !== JSON.stringify(current)) text = withValue(text, path, value);
-    };
-    write(["variables", name, "example"], variable.example);
-    // An emptied field means the default, which therefore stays.
-    if (value !== null && variable.default !== undefined) write(["variables", name, "default"], variable.default);
-    // The composition's own value would hide both.
-    if (values && Object.hasOwn(values, name)) write(["values", name], values[name]);
+    const path = ["variables", name, "example"];
+    if (value === null) text = without(text, path);
+    else if (JSON.stringify(value) !== JSON.stringify(variable.example)) text = withValue(text, path, value);
     if (text !== before) changes.push({ name, variable, value });
   }
   return { text, changes };
+}
+
+/** The optional variables whose shown value a call would not get if it omitted them. */
+export function shownOnly(template: Composition, entered: Values): Change[] {
+  const shown = valuesOf(template, entered);
+  return Object.entries(template.variables ?? {}).flatMap(([name, variable]) => {
+    if (!isObject(variable)) return [];
+    const omitted = template.values?.[name] ?? variable.default;
+    const value = declarable(shown[name] ?? variable.default ?? null, variable);
+    const differs = JSON.stringify(value) !== JSON.stringify(declarable(omitted, variable));
+    return omitted !== undefined && differs ? [{ name, variable, value }] : [];
+  });
+}
+
+/** The composition's own value would hide the default. */
+export function withDefault(text: string, { name, value }: Change): string {
+  return withValue(without(text, ["values", name]), ["variables", name, "default"], value);
 }
 
 /** An invalid example would block the template, whatever is entered afterwards. */

@@ -6,7 +6,7 @@ import { listOf, wordsOf } from "../document/labels";
 import { run, settled } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
-import { checkChanges } from "./saving";
+import { checkChanges, shownOnly, withDefault } from "./saving";
 
 export interface Version {
   base: string;
@@ -114,6 +114,23 @@ async function create(name: string, text: string): Promise<store.Opened> {
   return { id, name, version };
 }
 
+function announceSaved(version: number): void {
+  const shown = shownOnly(store.composition.value ?? {}, store.entered.value);
+  if (!shown.length) return ui.tell(`Saved version ${version}.`);
+  const names = listOf(shown.map(({ name }) => wordsOf(name)));
+  const offers = shown.map((change) => ({
+    label: shown.length > 1 ? `Make default: ${wordsOf(change.name)}` : "Make default",
+    accept(): void {
+      run(({ text, selected }) => ({ text: withDefault(text, change), selected }));
+      ui.task(save);
+    },
+  }));
+  ui.tell(
+    `Saved version ${version}. A call does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
+    offers,
+  );
+}
+
 /** Stores the next version, or with a name a new project. */
 export function save(name?: string): Promise<void> {
   return inTurn(async (isOpen) => {
@@ -123,11 +140,10 @@ export function save(name?: string): Promise<void> {
     const project = await (name ? create(name, text) : storeVersion(text, isOpen));
     otherTabs.postMessage(project.id);
     if (!isOpen()) return;
-    const values = listOf(changes.map((change) => wordsOf(change.name)));
     batch(() => {
       if (store.toSave.value.text === text) store.amend({ text, group: undefined });
       store.setOrigin({ base: text, project });
-      ui.tell(`Saved version ${project.version}${values && `, with the values of ${values}`}.`);
+      announceSaved(project.version);
     });
   });
 }
