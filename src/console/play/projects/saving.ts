@@ -1,16 +1,6 @@
 /** Writes the form's values into a template: as examples, which no render uses, and on request as defaults. */
-import { type DryRun, request } from "../../shared/api";
-import {
-  type Composition,
-  type Values,
-  type Variable,
-  compositionOf,
-  isObject,
-  parse,
-  steps,
-} from "../document/composition";
+import { type Composition, type Values, type Variable, compositionOf, isObject } from "../document/composition";
 import { withValue, without } from "../document/json";
-import { wordsOf } from "../document/labels";
 import { valuesOf } from "../document/values";
 
 export interface Change {
@@ -65,18 +55,4 @@ export function shownOnly(template: Composition, entered: Values): Change[] {
 /** The composition's own value would hide the default. */
 export function withDefault(text: string, { name, value }: Change): string {
   return withValue(without(text, ["values", name]), ["variables", name, "default"], value);
-}
-
-/** An invalid example would block the template, whatever is entered afterwards. */
-export async function checkChanges(text: string, changes: Change[]): Promise<void> {
-  if (!changes.length) return;
-  const { variables } = parse(text);
-  const { violations } = await request<DryRun>("POST", "v1/preview", { variables, dry_run: true });
-  for (const { path, message, severity } of violations) {
-    const [root, name = "", field, ...cell] = steps(path);
-    if (severity !== "error" || root !== "variables" || field !== "example") continue;
-    if (!changes.some((change) => change.name === name)) continue;
-    const label = [name, ...cell].map((step) => (typeof step === "number" ? step + 1 : wordsOf(step))).join(" ");
-    throw new Error(`Nothing was saved. Correct ${label} in the form: ${message}.`);
-  }
 }

@@ -6,7 +6,8 @@ import { listOf, wordsOf } from "../document/labels";
 import { run, settled } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
-import { checkChanges, shownOnly, withDefault } from "./saving";
+import { breakage, checkChanges } from "./breakage";
+import { shownOnly, withDefault } from "./saving";
 
 export interface Version {
   base: string;
@@ -136,7 +137,16 @@ export function save(name?: string): Promise<void> {
   return inTurn(async (isOpen) => {
     if (!name && !store.isUnsaved.value) return;
     const { text, changes } = store.toSave.value;
-    await checkChanges(text, changes);
+    const saved = name ? undefined : compositionOf(store.origin.value.base);
+    const [risks] = await Promise.all([
+      saved && breakage(saved, parse(text), store.entered.value),
+      checkChanges(text, changes),
+    ]);
+    if (
+      risks?.length &&
+      !confirm(`This version may break the project's calls.\n\n${risks.join("\n")}\n\nSave it anyway?`)
+    )
+      return ui.tell("Nothing was saved. The menu can save a copy instead.");
     const project = await (name ? create(name, text) : storeVersion(text, isOpen));
     otherTabs.postMessage(project.id);
     if (!isOpen()) return;
