@@ -13,6 +13,8 @@ import { Alert, Dialog, Problems } from "../../shared/components";
 import { plural } from "../../shared/format";
 import { useAction } from "../../shared/hooks";
 import { type Composition, isAudio, steps, valueAt } from "../document/composition";
+import { listOf } from "../document/labels";
+import { deliveryFields, undelivered } from "../document/requests";
 import { tasks } from "../state/ui";
 import { NamedValue } from "../widgets/value";
 import { Warnings } from "../widgets/warnings";
@@ -96,13 +98,15 @@ export function BatchDialog({
   const [formulas, setFormulas] = useState<RowFormulas>({ where: "", columns: {} });
   const [skipsInvalid, setSkipsInvalid] = useState(false);
   const [visited, setVisited] = useState<number>();
+  const [delivers, setDelivers] = useState(false);
   const action = useAction();
+  const submitted = delivers ? input : { ...input, template: undelivered(template, "render") };
   const options =
     (numbersDuplicates ? "&number_duplicates=true" : "") +
     (skipsInvalid ? "&skip_invalid=true" : "") +
     (groupBy && `&group_by=${encodeURIComponent(groupBy)}`) +
     queryOf(formulas);
-  const { checked, error } = useDryRun(input, options);
+  const { checked, error } = useDryRun(submitted, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
@@ -118,7 +122,8 @@ export function BatchDialog({
   // The proofs list their warnings with the rows, and a running batch has its own.
   const proved = new Set(proofs.all.flatMap(({ findings = [] }) => findings.map(({ code }) => code)));
   const warnings = checked?.violations.filter(({ severity, code }) => severity !== "error" && !proved.has(code)) ?? [];
-  const start = (): void => action.run(async () => setId((await postBatch<Batch>(input, `${options}&${metadata}`)).id));
+  const start = (): void =>
+    action.run(async () => setId((await postBatch<Batch>(submitted, `${options}&${metadata}`)).id));
   function open(proof: Proof): void {
     if (action.isBusy) return;
     setVisited(proof.row);
@@ -163,6 +168,13 @@ export function BatchDialog({
               Skip invalid rows
               {/* The second sentence names the API's option. */}
               <span class="muted">{checked?.summary?.split(". ")[0]}</span>
+            </label>
+          )}
+          {deliveryFields(template).length > 0 && (
+            <label class="row">
+              <input type="checkbox" checked={delivers} onChange={() => setDelivers(!delivers)} />
+              Deliver
+              <span class="muted">Otherwise the batch leaves out the design's {listOf(deliveryFields(template))}.</span>
             </label>
           )}
           <Warnings warnings={warnings} />

@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { type ApiError, type Render, asApiError, isActive, reachableUrl, request } from "../../shared/api";
 import type { Composition } from "../document/composition";
 import { withPhrase } from "../document/failure";
+import { undelivered } from "../document/requests";
 
 const MAX_SIDE = 640;
 
@@ -16,8 +17,10 @@ export interface Draft {
 function draftOf(composition: Composition, longerSide: number): Composition {
   const { loudness } = (composition.encoding ?? {}) as { loudness?: number };
   return {
-    ...composition,
-    ...{ output_format: "mp4", alpha: null, destination: null, webhook_url: null, metadata: { playground: "draft" } },
+    ...undelivered(composition, "draft"),
+    output_format: "mp4",
+    alpha: null,
+
     window: null,
     render_scale: Math.max(0.1, Math.min(1, MAX_SIDE / longerSide)),
     encoding: { quality: "draft", rate_control: "auto", loudness },

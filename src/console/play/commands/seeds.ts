@@ -4,6 +4,7 @@ import { named } from "../document/clips";
 import { type Values, elementsOf, isObject, isWithin, parse } from "../document/composition";
 import { type Field, entryOf, fieldOf } from "../document/fields";
 import { nodeAt, withValue, without } from "../document/json";
+import { STILL_TIME, isStill } from "../document/requests";
 import type { Schema } from "../document/schema";
 
 /** In a list, these ascend. */
@@ -24,6 +25,8 @@ const NEEDED_ON_ELEMENT: Record<string, Values> = {
 
 /** Sets a field, with those that it needs. `undefined` removes it. */
 export function withField(original: string, location: JSONPath, value: unknown): string {
+  if (location.join() === "output_format" && !isStill(value) && nodeAt(original, STILL_TIME))
+    return withField(without(original, STILL_TIME), location, value);
   if (value === undefined) return without(original, location);
   const owner = location.slice(0, -1);
   const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : NEEDED_ON_CANVAS;

@@ -156,11 +156,6 @@ export function typeFirst(_: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort((one, other) => rank(other) - rank(one)));
 }
 
-/** The request for `text`, with the values of the variables form. */
-export function withValues(text: string, values?: Values): string {
-  return values ? JSON.stringify({ ...(JSON.parse(text) as Composition), values }) : text;
-}
-
 export function isAudio({ output_format }: Composition): boolean {
   return ["mp3", "m4a", "wav"].includes(output_format ?? "");
 }

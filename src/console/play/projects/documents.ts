@@ -1,7 +1,8 @@
 /** Opens documents. Each has an entry in the browser's history, and a project has a URL. */
 import { batch, effect, signal } from "@preact/signals";
 import { asApiError } from "../../shared/api";
-import { type Values, compositionOf, typeFirst } from "../document/composition";
+import { type Values, compositionOf, typeFirst, valueAt } from "../document/composition";
+import { STILL_TIME } from "../document/requests";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import example from "./example.json";
@@ -42,10 +43,11 @@ function remember(): void {
 
 function show({ origin, text, entered }: unsaved.Work, stored?: unsaved.Unsaved): void {
   const { thumbnail_time, elements } = compositionOf(text) ?? {};
+  const time = valueAt(compositionOf(text), STILL_TIME) ?? thumbnail_time;
   unsaved.adopt(stored);
   batch(() => {
     store.reset({ ...origin }, text, entered);
-    ui.time.value = typeof thumbnail_time === "number" ? thumbnail_time : elements?.length ? OPENING_SECONDS : 0;
+    ui.time.value = typeof time === "number" ? time : elements?.length ? OPENING_SECONDS : 0;
     ui.batch.value = undefined;
     ui.typing.value = undefined;
     ui.message.value = {};

@@ -1,15 +1,14 @@
 /** The page's header: the document's name, and what opens, saves and renders it. */
 import type { JSX } from "preact";
-import { type Render, download, request } from "../../shared/api";
+import { download } from "../../shared/api";
 import { Brand, OTHER_PAGE, SessionButtons } from "../../shared/session";
 import { shapeOf } from "../batches/csv";
-import { parse, withValues } from "../document/composition";
+import { parse } from "../document/composition";
 import { SIZES } from "../inspector/properties";
 import { Projects, Versions, confirmRemoval, saveOrAsk, showRename, showSaveAs } from "../projects/dialogs";
 import { STARTER, forgetWorkspace, open } from "../projects/documents";
 import { UseTemplate } from "../projects/use-template";
-import { settled, travel } from "../state/dispatch";
-import { redraw } from "../state/preview";
+import { travel } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { Icon, IconButton } from "../widgets/icons";
@@ -17,20 +16,7 @@ import { browse } from "../widgets/media";
 import { addFiles } from "./drops";
 import { type Choice, Picker, loadExample, useExamples } from "./pickers";
 import { Recent } from "./recent";
-import { Result } from "./result";
-
-export function submit(): void {
-  if (ui.tasks.value || ui.dialog.value || (ui.batch.value && !store.row.value)) return;
-  function close(): void {
-    ui.closeDialog();
-    redraw();
-  }
-  ui.task(async () => {
-    await settled();
-    const { id } = await request<Render>("POST", "v1/renders", withValues(store.text.value, store.values.value));
-    ui.dialog.value = <Result id={id} onClose={close} />;
-  });
-}
+import { submit } from "./result";
 
 function showSizes(): void {
   const choices = SIZES.map(({ ratio, use }) => ({ name: ratio, title: `${ratio} ${use}` }));

@@ -1,14 +1,75 @@
 import type { JSX } from "preact";
-import { type Render, isActive, request } from "../../shared/api";
+import { type DryRun, type Render, isActive, request } from "../../shared/api";
 import { Alert, Badge, Dialog, Player, Progress } from "../../shared/components";
 import { duration } from "../../shared/format";
 import { useAction, usePoll } from "../../shared/hooks";
+import { type Composition, type Values, parse, valueAt } from "../document/composition";
 import { withPhrase } from "../document/failure";
-import { expanded } from "../state/preview";
+import { isExpression } from "../document/fields";
+import { withValue } from "../document/json";
+import { listOf } from "../document/labels";
+import { STILL_TIME, deliveryFields, isStill, undelivered } from "../document/requests";
+import { run, settled } from "../state/dispatch";
+import { expanded, layout, redraw } from "../state/preview";
+import * as store from "../state/store";
+import * as ui from "../state/ui";
 import { Warnings } from "../widgets/warnings";
 
+function close(): void {
+  ui.closeDialog();
+  redraw();
+}
+
+async function start(body: Composition, withheld?: Composition): Promise<void> {
+  const { id } = await request<Render>("POST", "v1/renders", body);
+  ui.dialog.value = <Result key={id} {...{ id, withheld }} at={valueAt(body, STILL_TIME)} />;
+}
+
+/** The time of the frame that the preview shows, which is the last one if the playhead is at the end. */
+function timeInView(): number {
+  const { duration = Infinity, frame_rate = 1 } = layout.value ?? {};
+  return Math.max(0, Math.min(ui.time.value, duration - 1 / frame_rate));
+}
+
+export function submit(): void {
+  if (ui.tasks.value || ui.dialog.value || (ui.batch.value && !store.row.value)) return;
+  ui.task(async () => {
+    await settled();
+    const body = parse(store.text.value);
+    if (store.values.value) body.values = store.values.value;
+    const known = isExpression(body, body.output_format)
+      ? (await request<DryRun>("POST", "v1/preview", { ...body, dry_run: true })).expanded
+      : body;
+    if (isStill(known?.output_format)) body.encoding = { ...(known?.encoding as Values | undefined), at: timeInView() };
+    await start(undelivered(body, "render"), deliveryFields(body).length ? body : undefined);
+  });
+}
+
+function OtherFrame({ at }: { at: number }): JSX.Element | null {
+  const saved = valueAt(store.composition.value, STILL_TIME) ?? 0;
+  if (typeof saved !== "number" || saved === at || !isStill(store.composition.value?.output_format)) return null;
+  return (
+    <div class="notice row">
+      <span class="grow">
+        This is the frame at {at.toFixed(2)} s. Calls and batches export the one at {saved.toFixed(2)} s.
+      </span>
+      <button onClick={() => run(({ text, selected }) => ({ text: withValue(text, STILL_TIME, at), selected }))}>
+        Use this frame for all
+      </button>
+    </div>
+  );
+}
+
+interface ResultProps {
+  id: string;
+  /** The request with the delivery fields that this render lacks. */
+  withheld?: Composition;
+  at: unknown;
+}
+
 /** Follows a render, and plays it. */
-export function Result({ id, onClose }: { id: string; onClose: () => void }): JSX.Element {
+function Result({ id, withheld, at }: ResultProps): JSX.Element {
+  const deliver = useAction();
   const path = `v1/renders/${id}`;
   const { data: render, error, reload } = usePoll<Render>(path, (render) => !isActive(render.status), 700);
   const cancel = useAction(reload);
@@ -24,8 +85,19 @@ export function Result({ id, onClose }: { id: string; onClose: () => void }): JS
     </>
   );
   return (
-    <Dialog title="Render" actions={actions} onClose={onClose}>
-      <Alert error={error ?? cancel.error ?? (render?.error && withPhrase(render.error, expanded.value))} />
+    <Dialog title="Render" actions={actions} onClose={close}>
+      {withheld && (
+        <div class="notice row">
+          <span class="grow">This render leaves out the design's {listOf(deliveryFields(withheld))}.</span>
+          <button disabled={deliver.isBusy} onClick={() => deliver.run(() => start(withheld))}>
+            Render again and deliver
+          </button>
+        </div>
+      )}
+      {typeof at === "number" && <OtherFrame at={at} />}
+      <Alert
+        error={error ?? cancel.error ?? deliver.error ?? (render?.error && withPhrase(render.error, expanded.value))}
+      />
       {render && isActive(render.status) && (
         <div>
           <Progress fraction={render.progress} />

@@ -16,7 +16,7 @@ import { placements } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { addFiles } from "./drops";
-import { submit } from "./header";
+import { submit } from "./result";
 
 const ARROWS: Record<string, Vector> = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 const LONG_STEP = 10;
