@@ -1,16 +1,18 @@
 /** Commands of the timeline: move, trim, split, freeze and close a gap. */
-import type { ElementSpan } from "../../shared/api";
+import type { ElementSpan, FrameLayout } from "../../shared/api";
 import { chainOf, chainedAfter, clipsOf, isSingle, named } from "../document/clips";
 import {
   type Composition,
   type Element,
   type Values,
   childPath,
+  childrenOf,
   elementsOf,
   indexOf,
   inline,
   isContainer,
   isObject,
+  isWithin,
   labelOf,
   parentOf,
   parse,
@@ -119,6 +121,43 @@ function endTrimmed(element: Element, { start, end }: ElementSpan, time: number)
   return fields;
 }
 
+/** Whether it can last for any time. */
+function canStretch(element: Element): boolean {
+  return typeof element.duration === "number" && !playsSource(element) && !element.repeat;
+}
+
+/** What has lasted to the end of a box or scene continues to. */
+function withContentToEnd(original: string, layout: FrameLayout, container: ElementSpan): string {
+  let text = original;
+  for (const [path, child] of childrenOf(parse(original), container.path)) {
+    const span = spanOf(layout, path, container.start);
+    if (!span || container.end - span.end > 0.5 / layout.frame_rate) continue;
+    if (
+      canStretch(child) &&
+      !referencesOf(parse(text)).some(({ value, field }) => value === child.id && field[0] === "transitions")
+    )
+      text = withValue(text, [...steps(path), "duration"], "end");
+    text = withContentToEnd(text, layout, span);
+  }
+  return text;
+}
+
+/** An overlay that ends with its scene or the video does so whatever their length. */
+function withEndKept(context: Context, text: string, { path, start }: ElementSpan, end: number): string {
+  const layout = layoutOf(context);
+  const element = elementsOf(parse(text)).get(path);
+  const isAtEnd = (time = Infinity): boolean => Math.abs(time - end) < 0.99 / layout.frame_rate;
+  const ends = [
+    layout.duration,
+    ...layout.elements.filter((span) => !isWithin(span.path, path)).map((span) => span.end),
+  ];
+  if (!element || !canStretch(element) || clipsOf(parse(text), parentOf(path)).has(path) || !ends.some(isAtEnd))
+    return text;
+  const open = withValue(text, [...steps(path), "duration"], "end");
+  const inspection = context.inspect(open);
+  return inspection.isValid && isAtEnd(spanOf(inspection.layout, path, start)?.end) ? open : text;
+}
+
 /** Moves a grip to `time`. That of the body is the element's start. */
 export function retimed(context: Context, span: ElementSpan, grip: Grip, time: number): Edit {
   const { path } = span;
@@ -133,6 +172,8 @@ export function retimed(context: Context, span: ElementSpan, grip: Grip, time: n
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
   if (grip === "body") edit.text = withInnerTimesShifted(edit.text, path, element, by);
+  if (isContainer(element) && "duration" in fields) edit.text = withContentToEnd(edit.text, layoutOf(context), span);
+  if (grip === "end") edit.text = withEndKept(context, edit.text, span, time);
   let growth = grip === "end" ? time - span.end : -by;
   if (grip === "end" && growth > 0 && playsSource(element) && !element.hold && isLinear(element)) {
     const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
