@@ -1,7 +1,17 @@
 /** Where an uploaded file goes in the composition. */
 import type { Upload } from "../../shared/api";
 import { FOOTAGE, clipsOf } from "../document/clips";
-import { type Values, asText, childPath, childrenOf, elementsOf, inline, parse, steps } from "../document/composition";
+import {
+  type Values,
+  asText,
+  childPath,
+  childrenOf,
+  elementsOf,
+  inline,
+  parentOf,
+  parse,
+  steps,
+} from "../document/composition";
 import { type Vector, perAxis } from "../document/geometry";
 import { withFields, withValue } from "../document/json";
 import { described } from "../document/media";
@@ -10,7 +20,7 @@ import { inserted } from "./arrange";
 import { withCaptionFile, withOnTop } from "./captions";
 import { targetOf } from "./catalogue";
 import { type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
-import { withPreset } from "./presets";
+import { selectedScene, withPreset } from "./presets";
 import { withClip } from "./sequence";
 import { fitClipsTo } from "./slideshow";
 
@@ -104,9 +114,9 @@ export function withInset(context: Context, upload: Upload, at: Vector): Edit {
     width: `${Math.round(200 * halves[0])}%`,
     height: "auto",
   };
-  const edit = withPreset({ ...context, selected: "" }, inset);
+  const edit = withPreset({ ...context, selected: selectedScene(context) }, inset);
   const outlasts = context.time + (probe?.duration ?? 0) > duration;
-  return kind === "image"
+  return kind === "image" || parentOf(edit.selected)
     ? edit
     : { ...edit, text: withFields(edit.text, steps(edit.selected), { duration: outlasts ? "end" : undefined }) };
 }
@@ -125,6 +135,7 @@ export function withFile(context: Context, upload: Upload, role?: "logo"): Edit 
   if (type === "font") return apply("font_url", ["text"]);
   if (subtype === "x-cube") return apply("lut_url", FOOTAGE);
   if (type !== "image") return withCaptionFile(context, name, source_url);
-  if (role === "logo") return withOnTop(context.text, "", { type, name, source_url, duration: "end", ...LOGO });
+  if (role === "logo")
+    return withOnTop(context.text, selectedScene(context), { type, name, source_url, duration: "end", ...LOGO });
   return withClip(context, { type, name, source_url, duration: IMAGE_SECONDS, fit: "cover" });
 }

@@ -10,6 +10,7 @@ import {
   indexOf,
   inline,
   isContainer,
+  isWithin,
   parentOf,
   parse,
   steps,
@@ -20,7 +21,7 @@ import { withFields } from "../document/json";
 import type { Layout } from "../document/layout";
 import { placementsOf } from "../document/placement";
 import { inserted } from "./arrange";
-import { type Context, type Edit, rounded, spanOf } from "./command";
+import { type Command, type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
 
 const SECONDS = 3;
 /** In percent of the canvas's height. */
@@ -90,6 +91,40 @@ function freeRow(composition: Composition, layout: Layout): string | undefined {
     }),
   );
   return row && row !== 50 ? `${row}%` : undefined;
+}
+
+/** The scene that fills the canvas at the playhead, or "". */
+export function sceneInView(context: Context): string {
+  const clips = clipsOf(parse(context.text), "");
+  if (![...clips.values()].some(({ type }) => type === "scene")) return "";
+  const { elements, duration } = layoutOf(context);
+  const shown = elements.filter(
+    ({ path, start, end }) => clips.has(path) && start <= context.time && (context.time < end || end >= duration),
+  );
+  return shown.findLast(({ path }) => clips.get(path)?.type === "scene")?.path ?? "";
+}
+
+/** Scenes are pages: `add` gets the one in view as its selection, unless that is within it already. */
+export function onPage(add: Command): Command {
+  return (context) => {
+    const scene = sceneInView(context);
+    const isInOtherBox =
+      !selectedScene(context) && isContainer(elementsOf(parse(context.text)).get(context.selected.split(".")[0] ?? ""));
+    if (!scene || isInOtherBox) return add(context);
+    const selected = isWithin(context.selected, scene) ? context.selected : scene;
+    const command: Command = (context) => add({ ...context, selected: "" });
+    return {
+      ...add({ ...context, selected }),
+      note: "It is part of this scene.",
+      offers: [{ label: "Put it over the scenes", command, isInstead: true }],
+    };
+  };
+}
+
+/** The outermost scene around the selection, or "". */
+export function selectedScene({ text, selected }: Context): string {
+  const [root = ""] = selected.split(".");
+  return clipsOf(parse(text), "").get(root)?.type === "scene" ? root : "";
 }
 
 /** Over clips, an element starts at the playhead. It is not added to a container that is hidden. */

@@ -1,5 +1,14 @@
 /** Estimates the layout of an edited composition from the last one that the server has drawn. */
-import { type Composition, type Element, asText, elementsOf, parentOf, timingOf } from "./composition";
+import {
+  type Composition,
+  type Element,
+  asText,
+  elementsOf,
+  isWithin,
+  parentOf,
+  scenesAbove,
+  timingOf,
+} from "./composition";
 import { type SourceLength, estimateTimes } from "./estimate-times";
 import { resolved } from "./formulas";
 import { type Vector, add, cornersOf, fromBasis, mapping, perAxis, pointsOf, scaled } from "./geometry";
@@ -56,7 +65,28 @@ function movedBoxes(known: Known, elements: Map<string, Element>, successors: Ma
   });
 }
 
-/** The box of a new element of the outermost list, from its fields alone. */
+/** A duplicated scene looks like its original. It takes over the original's boxes until it is drawn. */
+function withCopyInView(
+  known: Known,
+  elements: Map<string, Element>,
+  successors: Map<string, string>,
+  inView: Span[],
+): Map<string, string> {
+  const old = new Set(successors.values());
+  const copy = inView.find(({ path }) => elements.get(path)?.type === "scene" && !old.has(path))?.path;
+  if (!copy) return successors;
+  const structureOf = (element?: Element): string => JSON.stringify(element, ["type", "elements"]);
+  const drawn = elementsOf(known.composition);
+  const original = known.layout.boxes.find(
+    ({ path }) => structureOf(drawn.get(path)) === structureOf(elements.get(copy)),
+  )?.path;
+  if (!original || inView.some(({ path }) => path === successors.get(original))) return successors;
+  return new Map(
+    [...successors].map(([from, to]) => [from, isWithin(from, original) ? copy + from.slice(original.length) : to]),
+  );
+}
+
+/** The box of a new element of the canvas or a scene, from its fields alone. */
 function roughBox(span: Span, element: Element, canvas: Layout): Box {
   const container = perAxis((axis) => canvas[SIZE[axis]]);
   const pixels = (value: unknown, axis: 0 | 1): number | undefined => toPixels(value, container[axis], canvas);
@@ -96,11 +126,17 @@ export function estimate(
   const layout = { ...known.layout, ...(!hasSameTimes && estimateTimes(composition, known, successors, lengthOf)) };
   // The boxes lie on the image, so its size counts until the next one arrives.
   for (const side of drawn ? [] : SIZE) layout[side] = Math.abs(Number(composition[side])) || layout[side];
-  const old = new Set(successors.values());
-  const added = layout.elements.flatMap((span) => {
+  const inView = layout.elements.filter(({ start, end }) => start <= time && time < end);
+  const shown = withCopyInView(known, elements, successors, inView);
+  const old = new Set(shown.values());
+  const added = inView.toReversed().flatMap((span) => {
     const element = elements.get(span.path);
-    const isNew = element && element.type !== "audio" && !old.has(span.path) && !parentOf(span.path);
-    return isNew && span.start <= time && time < span.end ? [roughBox(span, element, layout)] : [];
+    const isFree = scenesAbove(span.path).every((path) => elements.get(path)?.type === "scene");
+    return element && element.type !== "audio" && !old.has(span.path) && isFree
+      ? [roughBox(span, element, layout)]
+      : [];
   });
-  return { ...layout, boxes: [...movedBoxes(known, elements, successors), ...added.reverse()] };
+  // A scene is behind its elements.
+  added.sort((one, other) => scenesAbove(one.path).length - scenesAbove(other.path).length);
+  return { ...layout, boxes: [...movedBoxes(known, elements, shown), ...added] };
 }

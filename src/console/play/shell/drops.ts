@@ -4,8 +4,9 @@ import { visit } from "jsonc-parser";
 import { type Upload, asApiError } from "../../shared/api";
 import { type Mapping, type Rows, finderOf, isCsv, splitPath, withMedia } from "../batches/rows";
 import { decodeUnicode } from "../batches/sheet";
-import type { Command } from "../commands/command";
+import type { Command, Context } from "../commands/command";
 import { isLogo, withFile, withInset, withSource, withTypeFor } from "../commands/files";
+import { onPage, sceneInView } from "../commands/presets";
 import { covers } from "../commands/sequence";
 import { entering } from "../document/bindings";
 import { FOOTAGE, clipsOf } from "../document/clips";
@@ -51,6 +52,8 @@ interface Target {
   /** The point in the preview, in shares of the canvas. */
   at?: Vector;
   fillsCanvas?: boolean;
+  /** The playhead, if one file was pasted, or dropped on the preview. */
+  time?: number;
 }
 
 /** What a drop at the pointer would do. */
@@ -90,17 +93,25 @@ async function commandFor(file: File, upload: Upload, target: Target): Promise<C
   const composition = store.composition.value ?? {};
   const isDesign =
     !clipsOf(composition, "").size && [...childrenOf(composition, "").values()].some((one) => covers(composition, one));
-  const { at } = target;
-  const overlay: Command | undefined =
-    at && !role && ["image", "video"].includes(kind) ? (context) => withInset(context, upload, at) : undefined;
-  const add: Command = (context) => withFile(context, upload, role);
+  const { at, time } = target;
+  const inView = (context: Context): Context => ({ ...context, selected: "", time: time ?? context.time });
+  const inset: Command = (context) =>
+    onPage((context) => withInset(context, upload, at ?? [0.5, 0.5]))(inView(context));
+  const isPicture = ["image", "video"].includes(kind);
+  const overlay = at && !role && isPicture ? inset : undefined;
+  const add: Command = (context) => withFile(role ? inView(context) : context, upload, role);
   const elementOf = (slot?: Slot): Element | undefined => elementsOf(slot?.composition).get(slot?.path ?? "");
   const kinds = elementOf(target.slot)?.type === "audio" ? ["audio"] : ["image", "video"];
   // A logo is not meant to replace the footage that fills the canvas.
   let slot = kinds.includes(kind) && !(role && target.fillsCanvas) ? target.slot : undefined;
   if (target.at && role && (!slot || /logo/i.test(name))) slot = namedSlot(/logo/i) ?? slot;
   if (target.at && kind === "audio") slot = namedSlot(/audio|voice/i) ?? namedSlot(/music/i);
-  if (!slot) return (isDesign && overlay) || add;
+  if (!slot)
+    return (context) => {
+      if (time === undefined || !isPicture || !sceneInView(inView(context)))
+        return ((isDesign && overlay) || add)(context);
+      return role ? onPage((context) => withFile(context, upload, role))(inView(context)) : inset(context);
+    };
   const replace = replacing(slot, upload);
   const note = `${name} has replaced “${labelOf(elementOf(slot))}”.`;
   const offers = [{ label: overlay ? "Play it afterwards" : "Add it instead", command: add, isInstead: true }];
@@ -233,9 +244,10 @@ function targetOf({ target, clientX, clientY, dataTransfer }: DragEvent): Target
     .elementsFromPoint(clientX, clientY)
     .map((hit) => placements.value[Number((hit as SVGElement).dataset.index)])
     .find((one) => one && FOOTAGE.includes(one.element.type));
-  if (!picture || !at) return { at };
+  const time = at && ui.time.value;
+  if (!picture || !at) return { at, time };
   const copyIndex = placements.value.filter(({ box }) => box.path === picture.box.path).indexOf(picture);
-  return { at, slot: slotAt(picture.box.path, copyIndex), fillsCanvas: picture.fillsCanvas };
+  return { at, time, slot: slotAt(picture.box.path, copyIndex), fillsCanvas: picture.fillsCanvas };
 }
 
 export function onDragOver(event: DragEvent): void {

@@ -4,15 +4,14 @@ import { nudge } from "../commands/align";
 import { forEach } from "../commands/command";
 import { selectable } from "../commands/flow";
 import { group, ungroup } from "../commands/grouping";
+import { type Copied, paste } from "../commands/paste";
 import { duplicate, remove } from "../commands/sequence";
 import { stepped } from "../commands/stacking";
 import { EMPHASES, withStyle } from "../commands/word-styles";
-import { type Composition, parse } from "../document/composition";
 import { type Vector, times } from "../document/geometry";
-import { successorsOf } from "../document/matching";
 import { saveOrAsk } from "../projects/dialogs";
 import { run, select, travel } from "../state/dispatch";
-import { placements } from "../state/preview";
+import { layout, placements } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { addFiles } from "./drops";
@@ -21,7 +20,9 @@ import { submit } from "./result";
 const ARROWS: Record<string, Vector> = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 const LONG_STEP = 10;
 
-let copied: { serial: number; composition: Composition; selection: string[] } | undefined;
+let copied: (Copied & { serial: number }) | undefined;
+/** Whether something else may have been copied since, in another window. */
+let hasLeft = false;
 
 /** Whether a key acts on the selection, and not on a control. */
 export function isShortcut(event: Event): boolean {
@@ -30,21 +31,20 @@ export function isShortcut(event: Event): boolean {
   return target === document.body || target.closest(".stage, .timeline, .elements, .toolbar") !== null;
 }
 
-function copy(): void {
-  copied = { serial: store.serial.value, composition: store.composition.value ?? {}, selection: store.selection.value };
+function copy({ hasOriginals = true } = {}): void {
+  copied = {
+    serial: store.serial.value,
+    text: store.text.value,
+    selection: store.selection.value,
+    layout: layout.value,
+    hasOriginals,
+  };
+  hasLeft = false;
 }
 
-function paste(): void {
-  const source = copied?.serial === store.serial.value ? copied : undefined;
-  run(
-    (context) => {
-      const successors = successorsOf(source?.composition ?? {}, parse(context.text));
-      const selection = source?.selection.flatMap((path) => successors.get(path) ?? []) ?? [];
-      if (!selection.length) throw new Error("The copied element is not in this design. Copy it again.");
-      return forEach(duplicate)({ ...context, selection });
-    },
-    { reveals: true },
-  );
+function cut(): void {
+  copy({ hasOriginals: false });
+  run(forEach(remove));
 }
 
 /** These also work while a field has the focus, as fields share the document's history. */
@@ -76,6 +76,7 @@ function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   if (chord === "a") return () => select(selectable(placements.value).map(({ box }) => box.path));
   if (!selected) return undefined;
   if (chord === "c" && !getSelection()?.toString()) return copy;
+  if (chord === "x") return cut;
   if (chord === "d") return () => run(forEach(duplicate), { reveals: true });
   const emphasis = chord && store.elements.value.get(selected)?.type === "text" && EMPHASES[chord];
   if (emphasis) return () => run(({ text }) => ({ text: withStyle(text, selected, emphasis), selected }));
@@ -104,14 +105,16 @@ export function watchKeys(): () => void {
     const files = [...(event.clipboardData?.files ?? [])];
     if (!isShortcut(event)) return;
     event.preventDefault();
-    if (copied) paste();
-    else if (files.length) addFiles(files);
+    if (files.length && (hasLeft || !copied)) addFiles(files, files.length === 1 ? { time: ui.time.value } : {});
+    else if (copied)
+      run(paste({ ...copied, hasOriginals: copied.hasOriginals && copied.serial === store.serial.value }), {
+        reveals: true,
+      });
   }
   const listeners = new AbortController();
   const options = { capture: true, signal: listeners.signal };
   addEventListener("keydown", onKeyDown, options);
   addEventListener("paste", onPaste, options);
-  // Something else may be copied in another window.
-  addEventListener("blur", ({ target }) => target === window && (copied = undefined), options);
+  addEventListener("blur", ({ target }) => target === window && (hasLeft = true), options);
   return () => listeners.abort();
 }

@@ -7,7 +7,7 @@ import { inserted } from "../commands/arrange";
 import { transcribe, withVoice, withWaveform } from "../commands/captions";
 import { type MotionRoles, withEffect, withMotion } from "../commands/catalogue";
 import type { Command } from "../commands/command";
-import { PRESETS, SHAPES, withPreset } from "../commands/presets";
+import { PRESETS, SHAPES, onPage, withPreset } from "../commands/presets";
 import { withClip } from "../commands/sequence";
 import { FOOTAGE } from "../document/clips";
 import {
@@ -47,7 +47,9 @@ function apply(command: Command): void {
 }
 
 function add(preset: Element): Command {
-  return (context) => (preset.type === "scene" ? withClip : withPreset)(context, preset);
+  return preset.type === "scene"
+    ? (context) => withClip(context, preset)
+    : onPage((context) => withPreset(context, preset));
 }
 
 function addImage(): void {

@@ -140,6 +140,8 @@ const displayWidth = computed(() => {
 
 async function draw({ valid, time, width }: { valid?: Validation; time: number; width: number }): Promise<void> {
   if (!valid?.expanded) return;
+  // An edit has moved the playhead, and the earlier text has something else there.
+  if (valid.text !== store.text.value && frame.value && frame.value.time !== time) return;
   const { text, values, expanded } = valid;
   try {
     const drawn = await request<PreviewImage>("POST", "v1/preview", frameRequest(text, values, time, width), AS_JPEG);
