@@ -1,5 +1,5 @@
 import { expect } from "@playwright/test";
-import { expectDraft, replace, test } from "./fixtures";
+import { draft, expectDraft, replace, test } from "./fixtures";
 
 const SHAPE = { type: "shape", shape: "rectangle", duration: 1, x: 100, y: 60, width: 80, height: 40 };
 const TEXT = { type: "text", text: "Happy", duration: 1, font_size: "10vmin" };
@@ -81,5 +81,7 @@ test("a handle resizes in the element's units, and the opposite side stays", asy
   await expectDraft(page).toHaveProperty("elements.0.elements", [{ ...child, width: "40%" }]);
 
   await show(page, [{ ...SHAPE, keyframes: { width: [{ time: 0, value: 50 }] } }]);
-  await expect(page.locator("[data-handle]")).toHaveCount(2);
+  await pull(page, handle(page, "e"), [20, 0]);
+  await page.mouse.up();
+  await expect.poll(async () => (await draft(page)).elements[0].keyframes.width.at(-1).value).toBe(70);
 });

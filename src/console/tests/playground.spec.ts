@@ -13,6 +13,7 @@ import {
   expectDraftText,
   expectPlayback,
   replace,
+  seek,
   saveAs,
   test,
   title,
@@ -201,7 +202,7 @@ test("Space plays a draft with audio in a loop, and an edit cancels an unfinishe
   expect((await (await request.get("/v1/webhooks/deliveries")).json()).data).toEqual([]);
 });
 
-test("drags keep formatting and units, skip keyframed values, and can be undone", async ({ page }) => {
+test("drags keep formatting and units, set keyframes, and can be undone", async ({ page }) => {
   const source = (fields) => `{"width": 200, "height": 100, "frame_rate": 10, "duration": 4, "elements": [
   {"type": "shape", "shape": "rectangle", "id": "a", "width": 20, "height": 20,   ${fields}},
   {"type": "scene", "id": "s", "time": {"with": "a"}, "duration": 3, "scale": 50, "elements": [
@@ -232,8 +233,9 @@ test("drags keep formatting and units, skip keyframed values, and can be undone"
   await page.keyboard.press("Control+z");
   await expect(page.locator(`.tracks ${inner}`)).toHaveCount(0);
   await page.keyboard.press("Escape");
+  await seek(page, 1.7);
   await drag("svg", inner, 0.1, 0.2);
-  await expectDraftText(page).toBe(edited.replace("100px", "140px"));
+  await expectDraftText(page).toBe(edited.replace("100px", "140px").replace("50}]", '50}, {"time": 1, "value": 90}]'));
   await expect(page.locator(`.tracks ${inner}`)).toHaveAttribute("data-selected", "true");
   await audit(page);
   await page.getByRole("button", { name: "Elements of s" }).click();

@@ -88,6 +88,12 @@ function actionsOf(page, random, browserCopy) {
       await page.getByLabel("Edit text").fill(pick(['Say "hi"', "Grüße\\", "Two\nlines"]));
       await page.keyboard.press("Escape");
     },
+    keyframe: async () => click(await any(".timeline [aria-label$=' keyframe']")),
+    async paste() {
+      await page.locator(".frame").press(pick(["Control+c", "Control+x"]));
+      await seek(page, random() * 10);
+      await page.locator(".frame").press("Control+v");
+    },
     captions: () => press("Add captions"),
     duplicate: () => press("Duplicate"),
     delete: () => press("Delete"),

@@ -145,7 +145,10 @@ for (const name of TEMPLATES) {
 
 test("a drag that can move nothing says why", async ({ page }) => {
   await page.goto("/play");
-  await replace(page, title({ keyframes: { x: [{ time: 0, value: 90 }] } }));
+  await replace(page, {
+    variables: { left: { type: "number", default: 90 } },
+    ...title({ keyframes: { x: [{ time: 0, value: "{{left}}" }] } }),
+  });
   await dragBy(page, page.locator("svg[data-current=true] polygon"), 30);
   await expect(page.getByText("“Title” cannot move sideways, because its Keyframes set its position.")).toBeVisible();
 });

@@ -11,8 +11,10 @@ import {
 } from "../document/composition";
 import { withBranch } from "../document/formulas";
 import { withFields } from "../document/json";
+import { momentOf } from "../document/keyframes";
 import { type Placement, isGroup, isSolid } from "../document/placement";
 import { withTwinsRestyled } from "../document/twins";
+import { withPose } from "./animate";
 
 /** With one of these, a box cuts off what leaves it. */
 const ISOLATING =
@@ -70,12 +72,12 @@ export function obstacleOf({ box, element, isFree }: Placement): string | undefi
 }
 
 /** Writes the fields of a gesture. */
-export function withPlace(original: string, { box }: Placement, fields: Values): string {
+export function withPlace(original: string, { box, layout }: Placement, fields: Values): string {
   const elements = elementsOf(parse(original));
   const written = Object.entries(fields).map(
     ([name, value]) => [name, withBranch(elements.get(box.path)?.[name], box.span?.branches?.[name], value)] as const,
   );
-  let text = withFields(original, steps(box.path), Object.fromEntries(written));
+  let text = withPose(original, box.path, momentOf(layout, box.path), Object.fromEntries(written));
   for (const path of (fields.margin ?? fields.x ?? fields.y) === undefined ? [] : scenesAbove(box.path)) {
     const outer = elements.get(path);
     if (outer?.type === "box" && !outer.clip && ISOLATING.some((field) => outer[field]))

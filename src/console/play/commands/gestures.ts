@@ -195,7 +195,7 @@ export function pan({ element, quad, size }: Placement, pointer: Vector, ratio: 
 }
 
 /** The handles whose fields are plain values. */
-export function handlesOf({ box, element, quad, outline, stated, anchor, isFree }: Placement): Handle[] {
+export function handlesOf({ box, element, quad, outline, stated, anchor, isFree, animated }: Placement): Handle[] {
   const isText = element.type === "text";
   function isResizable(axis: Axis): boolean {
     if (element.keyframes?.[SIZE[axis]]) return false;
@@ -205,6 +205,8 @@ export function handlesOf({ box, element, quad, outline, stated, anchor, isFree 
   const hasFontSize = isDraggable(element, "font_size") && (element.font_size ?? !element.transcript_source);
   return Object.entries(HANDLES).flatMap(([name, at]): Handle[] => {
     const axes = AXES.filter((axis) => at[axis] !== 0.5);
+    if (animated.includes("scale") && axes.length === 2)
+      return [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scales: "scale" }];
     if (isGroup(element))
       return axes.length === 2 && isDraggable(element, "scale")
         ? [{ name, at, axes, quad, pivot: [0.5, 0.5], scales: "scale" }]

@@ -52,6 +52,8 @@ function sizesOnCanvas({ box, element, layout, stated }: Placement): Values {
 function expectMovable(member: Placement): void {
   const obstacle = obstacleOf(member);
   if (obstacle) throw new Error(obstacle);
+  if ([...POSITION, ...SIZE].some((name) => member.animated.includes(name)))
+    throw new Error(`“${labelOf(member.element)}” cannot be grouped, because keyframes place it.`);
 }
 
 /** The time from the first start to the last end, as far as they are numbers. */

@@ -12,6 +12,7 @@ import {
 import { type SourceLength, estimateTimes } from "./estimate-times";
 import { resolved } from "./formulas";
 import { type Vector, add, cornersOf, fromBasis, mapping, perAxis, pointsOf, scaled } from "./geometry";
+import { posed } from "./keyframes";
 import type { Box, Known, Layout, Span } from "./layout";
 import { DEFAULT_FONT_SIZE, quantity, toPixels } from "./lengths";
 import { successorsOf } from "./matching";
@@ -48,7 +49,12 @@ function changeOf(placement: Placement, edited: Element): { by: Vector; move: Mo
   return { by, move: mapping(quad, { centre: add(centre, fromBasis(axes, by)), sides }) };
 }
 
-function movedBoxes(known: Known, elements: Map<string, Element>, successors: Map<string, string>): Box[] {
+function movedBoxes(
+  known: Known,
+  elements: Map<string, Element>,
+  successors: Map<string, string>,
+  layout: Layout,
+): Box[] {
   // Copies share a path, and each precedes its children.
   const moves = new Map<string, Move>();
   return placementsOf(known.composition, known.layout).flatMap((placement) => {
@@ -56,7 +62,7 @@ function movedBoxes(known: Known, elements: Map<string, Element>, successors: Ma
     const path = successors.get(box.path) ?? "";
     const element = elements.get(path);
     if (!element) return [];
-    const own = changeOf(placement, resolved(element, box.span?.branches));
+    const own = changeOf(placement, posed(resolved(element, box.span?.branches), layout, path));
     const outer = moves.get(parentOf(path));
     const move: Move = outer ? (point) => outer(own.move(point)) : own.move;
     moves.set(path, move);
@@ -123,7 +129,11 @@ export function estimate(
     drawn &&
     timingOf(composition) === timingOf(known.composition) &&
     [...successors].every(([from, to]) => from === to);
-  const layout = { ...known.layout, ...(!hasSameTimes && estimateTimes(composition, known, successors, lengthOf)) };
+  const layout = {
+    ...known.layout,
+    time,
+    ...(!hasSameTimes && estimateTimes(composition, known, successors, lengthOf)),
+  };
   // The boxes lie on the image, so its size counts until the next one arrives.
   for (const side of drawn ? [] : SIZE) layout[side] = Math.abs(Number(composition[side])) || layout[side];
   const inView = layout.elements.filter(({ start, end }) => start <= time && time < end);
@@ -138,5 +148,5 @@ export function estimate(
   });
   // A scene is behind its elements.
   added.sort((one, other) => scenesAbove(one.path).length - scenesAbove(other.path).length);
-  return { ...layout, boxes: [...movedBoxes(known, elements, shown), ...added] };
+  return { ...layout, boxes: [...movedBoxes(known, elements, shown, layout), ...added] };
 }

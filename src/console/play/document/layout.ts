@@ -19,6 +19,8 @@ export interface Box extends ElementBox {
 export interface Layout extends FrameLayout {
   elements: Span[];
   boxes: Box[];
+  /** The time of the boxes. */
+  time?: number;
 }
 
 /** A layout, and the composition that it belongs to. */
@@ -56,5 +58,5 @@ export function joined(layout: FrameLayout, composition: Composition, expanded: 
     counts.set(box.path, index + 1);
     return { ...box, drawn: box.corners, span: copyAt(elements, box.path, time, index) };
   });
-  return { ...layout, elements, boxes };
+  return { ...layout, elements, boxes, time };
 }

@@ -13,6 +13,7 @@ import {
   scaled,
   toBasis,
 } from "./geometry";
+import { posed, tracksOf } from "./keyframes";
 import type { Box, Layout } from "./layout";
 import { quantity, toPixels } from "./lengths";
 import { groupsOf } from "./references";
@@ -50,6 +51,8 @@ export interface Placement {
   /** Whether a drag may move it horizontally, and vertically. */
   isFree: [boolean, boolean];
   fillsCanvas: boolean;
+  /** The fields of `element` that have their keyframes' value at the playhead. */
+  animated: string[];
 }
 
 /** Top, right, bottom and left. Nothing if a formula sets them. */
@@ -93,7 +96,15 @@ function pair(numbers: number[], index: number): Vector {
   return perAxis((axis) => numbers[2 * index + axis] ?? 0);
 }
 
-function place(box: Box, element: Element, composition: Composition, layout: Layout): Placement {
+function place(served: Box, written: Element, composition: Composition, layout: Layout): Placement {
+  const element = posed(written, layout, served.path);
+  const animated = [...tracksOf(written, 0).keys()];
+  // The server's position leaves keyframes out.
+  const position = perAxis(
+    (axis) =>
+      (animated.includes(POSITION[axis]) ? offsetOf(element, served, layout, axis) : served.position[axis]) ?? 0,
+  );
+  const box = { ...served, position };
   const axes = perAxis((axis) => pair(box.axes, axis));
   const drawn = quadOf(box.corners);
   const scale = (field: string): number => Math.abs(quantity(element[field])?.amount ?? 100) / 100;
@@ -103,7 +114,7 @@ function place(box: Box, element: Element, composition: Composition, layout: Lay
   const stated = perAxis((axis) => element[SIZE[axis]] ?? defaultSize(element, box, axis));
   const size = perAxis((axis) => {
     // Flexbox and keyframes override the stated size.
-    const isOverridden = box.in_flow || element.keyframes?.[SIZE[axis]];
+    const isOverridden = box.in_flow || written.keyframes?.[SIZE[axis]];
     return (!isOverridden && toPixels(stated[axis], box.container[axis] ?? 0, layout)) || drawnSize[axis];
   });
   const alignment = perAxis((axis) => ALIGNMENTS[String(element[axis ? "vertical_align" : "text_align"])] ?? 0.5);
@@ -129,7 +140,7 @@ function place(box: Box, element: Element, composition: Composition, layout: Lay
     const lines = linesOf(outline, axis);
     return Math.min(...lines) <= TOLERANCE && Math.max(...lines) >= layout[SIZE[axis]] - TOLERANCE;
   });
-  return { box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas };
+  return { box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas, animated };
 }
 
 /** From bottom to top. */

@@ -3,7 +3,8 @@ import { type Element, compositionOf, elementsOf, parentOf, steps } from "./comp
 import { withFields } from "./json";
 
 /** These belong to one clip's captions. */
-const OWN = "id name time duration visible z_index transcript_source follow captions_url script language".split(" ");
+const OWN =
+  "id name time duration visible z_index transcript_source follow captions_url script language keyframes".split(" ");
 
 /** Equal for captions that look alike, and nothing for other elements. */
 export function captionStyleOf(element?: Element): string | undefined {

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { Upload } from "../../shared/api";
 import { isComputed } from "../canvas/words";
+import { withPose } from "../commands/animate";
 import { declarationOf } from "../commands/declare";
 import { squareFields } from "../commands/gestures";
 import { withField, withSeed } from "../commands/seeds";
@@ -22,13 +23,15 @@ import {
 import { DIRECTIVES, type Field, amountOf, isExpression, typedValue } from "../document/fields";
 import { withBranch } from "../document/formulas";
 import { nodeAt, withFields } from "../document/json";
+import { momentOf, poseOf, tracksOf } from "../document/keyframes";
 import { listOf, wordsOf } from "../document/labels";
+import { quantity } from "../document/lengths";
 import { successorsOf } from "../document/matching";
 import type { Schema } from "../document/schema";
 import { withTwinsRestyled } from "../document/twins";
 import { addFiles, replacing, slotAt } from "../shell/drops";
 import { run } from "../state/dispatch";
-import { placements } from "../state/preview";
+import { layout, placements } from "../state/preview";
 import { shownAt } from "../state/shown";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -96,7 +99,7 @@ interface Typing {
   branch?: number;
 }
 
-export function Property({ panel, location, label, field, value: current, onFocus }: PropertyProps): JSX.Element {
+export function Property({ panel, location, label, field, value: stated, onFocus }: PropertyProps): JSX.Element {
   const { composition, selected } = panel;
   const { name, kind, range } = field;
   const id = useId();
@@ -104,6 +107,10 @@ export function Property({ panel, location, label, field, value: current, onFocu
   const choices = choicesOf(panel, field);
   const owner = location.slice(0, -1);
   const inner = location.slice(steps(selected).length);
+  const element = containerAt(composition, selected);
+  const moment =
+    inner.length === 1 && tracksOf(element, 0).has(name) && momentOf(layout.value, selected, ui.time.value);
+  const current = moment ? poseOf(element, moment)[name] : stated;
   const [lastTyping, setTyping] = useState<Typing>();
   const [isNaming, setNaming] = useState(false);
   // These have no result in the expansion.
@@ -124,7 +131,8 @@ export function Property({ panel, location, label, field, value: current, onFocu
   // It is fixed, so that fields do not move under the pointer.
   const [isLong] = useState(!isFormula && asText(value).length > SHORT_VALUE);
   const canDeclare = typeof location.at(-1) === "string" && !location.some((step) => NO_PLACEHOLDERS.includes(step));
-  const declaration = canDeclare && !isFormula ? declarationOf(composition, field, value ?? fallback) : undefined;
+  const declaration =
+    canDeclare && !isFormula && !moment ? declarationOf(composition, field, value ?? fallback) : undefined;
   const ownFont = useSource(inner.join() === "font_family" ? asText(containerAt(composition, selected)?.font_url) : "");
 
   function write(value: unknown): void {
@@ -134,6 +142,8 @@ export function Property({ panel, location, label, field, value: current, onFocu
   }
   function type(typed: string): void {
     function edit(text: string): string {
+      if (moment)
+        return quantity(typed) ? withPose(text, selected, moment, { [name]: typedValue(field, typed) }) : text;
       // An empty field means its default, if it has one.
       const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
       return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
@@ -300,6 +310,7 @@ export function Property({ panel, location, label, field, value: current, onFocu
           {label}
         </label>
         {range?.minimum === 0 && range.maximum === 1 && <small>0 to 1</small>}
+        {moment && <small title="A change sets a keyframe at the playhead.">◆</small>}
         {field.isInherited && !isSet && <small>inherited</small>}
         <span class="actions" data-prominent={isContent}>
           {field.groups.some(({ properties, items }) => properties ?? items) && (
@@ -325,7 +336,7 @@ export function Property({ panel, location, label, field, value: current, onFocu
               onClick={() => setShowsFormula(!showsFormula)}
             />
           )}
-          {isSet && (binding || !isContent) && (
+          {isSet && !moment && (binding || !isContent) && (
             <IconButton icon="reset" label={`${binding ? "Detach" : "Reset"} ${label}`} onClick={reset} />
           )}
         </span>{" "}

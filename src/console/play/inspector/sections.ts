@@ -3,7 +3,7 @@ import type { Element, Values } from "../document/composition";
 
 const FONT = "font_family font_size font_weight text_color text_transform text_align";
 const PLACED = {
-  Position: "x y width height z_rotation opacity",
+  Position: "x y width height scale z_rotation opacity",
   Timing: "time duration visible",
   Animation: "motion effects",
 };
@@ -61,6 +61,7 @@ export function sectionsOf(
   function applies(name: string): boolean {
     if (isOneOfSeveral && INDIVIDUAL.includes(name)) return false;
     if (name === "background_color" && element?.type === "text") return Boolean(element.background);
+    if (name === "scale") return (element?.scale ?? element?.keyframes?.scale) !== undefined;
     if (name === "source_url") return !element?.speech;
     return IF_SET.includes(name) ? element?.[name] !== undefined : !(isInFlow && ["x", "y"].includes(name));
   }

@@ -63,7 +63,9 @@ export const expanded = computed(() => (isOfPresent(validation.value) ? validati
 /** The layout of the store's text: the server's, or until that arrives an estimate. */
 export const layout = computed(() => {
   const composition = store.composition.value;
-  if (frame.value?.text === store.text.value) return frame.value.layout;
+  const isAnimated = store.text.value.includes('"keyframes"');
+  if (frame.value?.text === store.text.value && (!isAnimated || frame.value.time === time.value))
+    return frame.value.layout;
   return composition && estimate(composition, frame.value, time.value, lengthOf);
 });
 export const placements = computed(() =>

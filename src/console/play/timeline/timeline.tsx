@@ -22,6 +22,7 @@ import { tell } from "../state/ui";
 import { type Pointer, useDrag } from "../widgets/drag";
 import { Icon, IconButton, iconOf } from "../widgets/icons";
 import { Thumb } from "../widgets/media";
+import { KeyframeButton, Keyframes } from "./keyframes";
 import { type Bar, type Landing, landingOf, lanesOf } from "./lanes";
 import { Waveform } from "./waveform";
 import "./timeline.css";
@@ -260,6 +261,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
         <code class="grow">
           {Math.min(time, duration).toFixed(2)} / {duration.toFixed(2)} s
         </code>
+        <KeyframeButton {...{ layout, time }} />
         <IconButton icon="split" label="Split" caption="Split" shortcut="S" onClick={splitHere} />
         <IconButton
           icon="pause"
@@ -313,6 +315,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
               }
             >
               {lane.map(barOf)}
+              {lane.map((bar) => bar.element.keyframes && <Keyframes {...{ bar, layout, drag, onSeek }} />)}
               {cuts.filter(({ to }) => holds(lane, to)).map(markerOf)}
               {gaps
                 .filter(({ next }) => lane.some(({ span, element }) => span === next && canDrag(element, "body")))

@@ -25,6 +25,7 @@ const ICONS = {
   redo: "M10.5 3l3 3-3 3M13.5 6H6a3.5 3.5 0 000 7h3",
   play: "M4.5 2.5v11l9-5.5z",
   pause: "M5 3v10M11 3v10",
+  keyframe: "M8 2l6 6-6 6-6-6z",
   split: "M8 1.5v13M1.5 4.5h4v7h-4M14.5 4.5h-4v7h4",
   overlay: "M1.5 3h13v10h-13zM8.5 5h4v3h-4z",
   timeline: "M2 4h7M5 8h9M3 12h6",
