@@ -66,20 +66,25 @@ export function Ruler({ milliseconds, maxTicks = 8 }: { milliseconds: number; ma
 }
 
 export function CopyButton({ text, label = "Copy" }: { text: string; label?: string }): JSX.Element {
-  const [isCopied, setCopied] = useState(false);
-  async function copy(): Promise<void> {
+  const [outcome, setOutcome] = useState<string>();
+  async function copy(button: HTMLElement): Promise<void> {
     try {
       await navigator.clipboard.writeText(text);
-      setCopied(true);
-      setTimeout(() => setCopied(false), 1500);
+      setOutcome("Copied");
     } catch {
-      // Browsers offer the clipboard only over HTTPS and on localhost.
-      prompt("Copy with Ctrl-C", text);
+      // Browsers offer that API only over HTTPS and on localhost. Outside an open dialog, the field would be inert.
+      const field = Object.assign(document.createElement("textarea"), { value: text, readOnly: true });
+      button.after(field);
+      field.select();
+      setOutcome(document.execCommand("copy") ? "Copied" : "Failed to copy");
+      field.remove();
+      button.focus();
     }
+    setTimeout(() => setOutcome(undefined), 1500);
   }
   return (
-    <button aria-live="polite" onClick={() => void copy()}>
-      {isCopied ? "Copied" : label}
+    <button aria-live="polite" onClick={({ currentTarget }) => void copy(currentTarget)}>
+      {outcome ?? label}
     </button>
   );
 }
