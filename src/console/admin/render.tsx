@@ -114,7 +114,7 @@ function Result({ path }: { path: string }): JSX.Element {
           <>
             <Card title="Output">
               {output ? (
-                <Player output={output} />
+                <Player key={render.data?.id} output={output} />
               ) : (
                 <Empty>{isActive(status) ? "Not rendered yet." : "No output."}</Empty>
               )}

@@ -91,16 +91,21 @@ export function CopyButton({ text, label = "Copy" }: { text: string; label?: str
 
 export function Player({ output, autoPlay }: { output: RenderOutput; autoPlay?: boolean }): JSX.Element {
   const [hasFailed, setFailed] = useState(false);
+  // Every response signs new URLs, which would restart the playback. They are taken once the old ones fail.
+  const [loaded, setLoaded] = useState(output);
   if (!output.url) return <Empty>The output has expired or was purged.</Empty>;
-  const media = { src: reachableUrl(output.url), onError: () => setFailed(true) };
-  const poster = output.thumbnail_url ? reachableUrl(output.thumbnail_url) : undefined;
+  const media = {
+    src: reachableUrl(loaded.url ?? output.url),
+    onError: () => (loaded.url === output.url ? setFailed(true) : setLoaded(output)),
+  };
+  const poster = loaded.thumbnail_url ? reachableUrl(loaded.thumbnail_url) : undefined;
   let player = <video {...media} controls autoPlay={autoPlay} poster={poster} aria-label="Output" />;
   if (["gif", "png", "jpg"].includes(output.format)) player = <img {...media} alt="Output" />;
   if (["mp3", "m4a", "wav"].includes(output.format)) player = <audio {...media} controls aria-label="Output" />;
   return (
     <div class="player">
       {hasFailed ? <Empty>This browser failed to load or decode the file.</Empty> : player}
-      <a href={media.src} download>
+      <a href={reachableUrl(output.url)} download>
         Download {output.format.toUpperCase()}, {bytes(output.size_bytes)}
       </a>
     </div>

@@ -8,6 +8,17 @@ export interface Resource<T> {
   reload: () => void;
 }
 
+/** This browser's clock may be wrong. */
+const MAX_LINK_AGE_MS = 60_000;
+
+/** Milliseconds until the first signed URL of a response expires. Even a final response is fetched again before that. */
+function linkLifetime(data: unknown): number {
+  if (typeof data !== "object" || !data) return Infinity;
+  if ("url" in data && "expires_at" in data && typeof data.expires_at === "string")
+    return Date.parse(data.expires_at) - Date.now() || Infinity;
+  return Math.min(...Object.values(data).map(linkLifetime));
+}
+
 /** Polls `path` while the tab is visible, until `isFinal` accepts a response. */
 export function usePoll<T>(path: string | undefined, isFinal?: (data: T) => boolean, intervalMs = 2000): Resource<T> {
   const [state, setState] = useState<{ path?: string; data?: T; error?: ApiError }>({});
@@ -20,7 +31,11 @@ export function usePoll<T>(path: string | undefined, isFinal?: (data: T) => bool
           if (isFirst || !document.hidden) {
             const data = await request<T>("GET", path);
             if (!isStale) setState({ path, data });
-            if (isFinal?.(data)) return;
+            if (isFinal?.(data)) {
+              const lifetime = linkLifetime(data);
+              if (lifetime === Infinity) return;
+              await sleep(Math.min(lifetime / 2, MAX_LINK_AGE_MS));
+            }
           }
         } catch (error) {
           if (!isStale) setState((last) => ({ ...(last.path === path && last), path, error: asApiError(error) }));
