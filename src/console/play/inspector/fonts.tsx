@@ -1,9 +1,15 @@
 /** The font picker. The fonts are the server's, so it draws their samples. */
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { Upload } from "../../shared/api";
 import { Dialog, Empty } from "../../shared/components";
+import { usePoll } from "../../shared/hooks";
+import { asText } from "../document/composition";
 import { matches } from "../document/labels";
+import { described } from "../document/media";
 import { fetchImage, useImage } from "../state/images";
+import { sourceOf } from "../state/sources";
+import * as store from "../state/store";
 import * as ui from "../state/ui";
 
 /** The samples in one image. */
@@ -15,8 +21,10 @@ interface FontProps {
   value: string;
   onPick: (font: string) => void;
   onBrowse?: () => void;
+  onPickFile?: (url: string) => void;
 }
 
+/** A font is a family or a URL. */
 function sheetOf(fonts: string[]): Promise<Blob> {
   const style = {
     type: "text",
@@ -26,7 +34,11 @@ function sheetOf(fonts: string[]): Promise<Blob> {
     text_color: "#1a1d26",
     text_wrap: "nowrap",
   };
-  const elements = fonts.map((font_family, row) => ({ ...style, font_family, y: `${(row + 0.5) * SAMPLE.height}px` }));
+  const elements = fonts.map((font, row) => ({
+    ...style,
+    [font.includes("://") ? "font_url" : "font_family"]: font,
+    y: `${(row + 0.5) * SAMPLE.height}px`,
+  }));
   return fetchImage("v1/preview", { ...SAMPLE, height: SAMPLE.height * SHEET, background_color: "white", elements });
 }
 
@@ -47,13 +59,31 @@ function Sample({ fonts, index }: { fonts: string[]; index: number }): JSX.Eleme
   return <i ref={host} style={image && { background: `url(${image}) 0 ${(100 * row) / (SHEET - 1)}% / 100%` }} />;
 }
 
-function FontPicker({ fonts, value, onPick, onBrowse }: FontProps): JSX.Element {
+/** The names of font files by URL: the design's, and those among the workspace's recent uploads. */
+function useFontFiles(): Map<string, string> {
+  const uploads = usePoll<{ data: Upload[] }>("v1/uploads?limit=100", () => true).data?.data ?? [];
+  const [used, setUsed] = useState<[string, string][]>([]);
+  useEffect(() => {
+    const urls = [store.composition.value, ...store.elements.value.values()]
+      .map((one) => asText(one?.font_url))
+      .filter((url) => /^https?:[^{]+$/.test(url));
+    void Promise.all(urls.map(async (url): Promise<[string, string]> => [url, (await sourceOf(url)).name])).then(
+      setUsed,
+    );
+  }, []);
+  const fonts = uploads.filter((upload) => upload.status === "ready" && described(upload).kind === "font");
+  return new Map([...used, ...fonts.map((upload) => [upload.source_url, described(upload).name] as const)]);
+}
+
+function FontPicker({ fonts, value, onPick, onBrowse, onPickFile }: FontProps): JSX.Element {
   const [search, setSearch] = useState("");
-  const found = fonts.filter((font) => matches(search, font));
+  const files = useFontFiles();
+  const nameOf = (font: string): string => files.get(font) ?? font;
+  const found = [...(onPickFile ? files.keys() : []), ...fonts].filter((font) => matches(search, nameOf(font)));
   function pick(font?: string): void {
     if (!font) return;
     ui.closeDialog();
-    onPick(font);
+    (files.has(font) ? onPickFile : onPick)?.(font);
   }
   const actions = (
     <>
@@ -72,9 +102,13 @@ function FontPicker({ fonts, value, onPick, onBrowse }: FontProps): JSX.Element 
       <div class="choices" data-kind="Font">
         {found.length === 0 && <Empty>The server has no such font.</Empty>}
         {found.map((font) => (
-          <button key={font} aria-pressed={font === value} onClick={() => pick(font)}>
-            <Sample fonts={fonts} index={fonts.indexOf(font)} />
-            {font}
+          <button key={font} aria-pressed={nameOf(font) === value} onClick={() => pick(font)}>
+            {files.has(font) ? (
+              <Sample fonts={[font]} index={0} />
+            ) : (
+              <Sample fonts={fonts} index={fonts.indexOf(font)} />
+            )}
+            {nameOf(font)}
           </button>
         ))}
       </div>

@@ -218,6 +218,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
           onPick={(font_family) =>
             change(panel, (text) => withFields(text, owner, { font_family, font_url: undefined }))
           }
+          onPickFile={(font_url) => change(panel, (text) => withFields(text, owner, { font_url }))}
           onBrowse={() => browse({ accept: ".ttf,.otf,.woff,.woff2" }, addFiles)}
         />
       );
