@@ -6,6 +6,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { test as base, expect } from "@playwright/test";
 import axe from "axe-core";
 
@@ -228,6 +229,10 @@ export async function dropOn(locator, ...files) {
   for (const type of ["dragEnter", "dragOver", "drop"])
     await session.send("Input.dispatchDragEvent", { type, x: x + width / 2, y: y + height / 2, data });
   await session.detach();
+}
+
+export function addLatency(context) {
+  return context.route("**/v1/**", (route) => setTimeout(500).then(() => route.continue()));
 }
 
 export function seededRandom(seed) {

@@ -4,13 +4,23 @@
  */
 import { execFile, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { expect } from "@playwright/test";
-import { audit, button, choose, draft, dragBy, dragFrom, dropOn, editor, expectDraft, finished } from "./fixtures";
+import {
+  addLatency,
+  audit,
+  button,
+  choose,
+  draft,
+  dragBy,
+  dragFrom,
+  dropOn,
+  editor,
+  expectDraft,
+  finished,
+} from "./fixtures";
 import { pick, post, saveAs, seek, settled, showTab, test as base, title } from "./fixtures";
 
-const LATENCY_MS = 500;
 const HAS_SPEECH = Boolean(process.env.FRAMELANE__SPEECH__DIRECTORY);
 
 const test = base.extend({
@@ -23,7 +33,7 @@ const test = base.extend({
 });
 
 test.beforeEach(async ({ context, page }) => {
-  await context.route("**/v1/**", (route) => setTimeout(LATENCY_MS).then(() => route.continue()));
+  await addLatency(context);
   await page.goto("/play");
 });
 
