@@ -75,6 +75,10 @@ test("a lengthened group keeps its content, and an overlay at the end stays ther
   await dragSeconds(page, page.locator('[data-path="elements[1]"] .end'), 2);
   const { elements } = await layoutAt(page, request, 0, { seconds: 9 });
   expect(elements.map(({ end }) => end)).toEqual([9, 4, 4, 1, 9]);
+  await page.keyboard.press("Control+z");
+  await page.locator('.bar[data-path="elements[1]"]').click();
+  await page.getByLabel("Duration", { exact: true }).fill("3");
+  expect((await layoutAt(page, request, 0)).elements.map(({ end }) => end)).toEqual([5, 3, 3, 1, 5]);
 });
 
 test("scenes are pages", async ({ page, browserCopy }) => {
@@ -117,6 +121,7 @@ test("a keyframe takes the present values, and later edits animate them", async 
   await button(page, "Add keyframe").click();
   await seek(page, 4);
   await dragBy(page, box(page, "elements[0]"), (await page.locator(".boxes").boundingBox()).width / 2);
+  await expectDraft(page).toHaveProperty("elements.0.keyframes.opacity.1", { time: 3, value: 80 });
   await page.getByLabel("Opacity", { exact: true }).fill("20");
   await page.keyboard.press("Tab");
   await expectDraft(page).toHaveProperty("elements.0.keyframes.opacity", [
@@ -131,7 +136,7 @@ test("a keyframe takes the present values, and later edits animate them", async 
 
   await dragSeconds(page, button(page, "Keyframe of shape at 4.00 s"), 0.5);
   await button(page, "Keyframe of shape at 3.00 s").click();
-  await button(page, "Remove keyframe").click();
+  await page.keyboard.press("Delete");
   await seek(page, 4.5);
   await page.locator(".frame").press("ArrowRight");
   await expectDraft(page).toHaveProperty("elements.0.keyframes.x", [

@@ -36,6 +36,16 @@ function withKeyframe(text: string, path: string, moment: Moment, name: string, 
   return withItem(text, trackAt(path, name), earlier, inline({ time: timeIn(track, moment), value }));
 }
 
+/** A keyframe holds every animated field, so that a later change starts from it. */
+function withAllHeld(original: string, path: string, moment: Moment): string {
+  let text = original;
+  for (const [name, track] of tracksOf(containerAt(parse(text), path), moment.length)) {
+    const { value, isExact } = sample(track, moment);
+    if (isExact) text = withKeyframe(text, path, moment, name, value);
+  }
+  return text;
+}
+
 /** Sets fields: an animated one at the playhead, and another for good. */
 export function withPose(original: string, path: string, moment: Moment, fields: Values): string {
   const tracks = tracksOf(containerAt(parse(original), path), moment.length);
@@ -44,7 +54,7 @@ export function withPose(original: string, path: string, moment: Moment, fields:
       tracks.has(name)
         ? withKeyframe(text, path, moment, name, value)
         : withFields(text, steps(path), { [name]: value }),
-    original,
+    Object.keys(fields).some((name) => tracks.has(name)) ? withAllHeld(original, path, moment) : original,
   );
 }
 
@@ -83,10 +93,7 @@ export function addKeyframe(context: Context): Edit {
   for (const [name, value] of Object.entries(animatable(context, element))) {
     if (!element.keyframes?.[name] && quantity(value)) text = withKeyframe(text, selected, moment, name, value);
   }
-  for (const [name, track] of tracksOf(element, moment.length)) {
-    const { value, isExact } = sample(track, moment);
-    if (isExact) text = withKeyframe(text, selected, moment, name, value);
-  }
+  text = withAllHeld(text, selected, moment);
   return validated(context, {
     text,
     selected,

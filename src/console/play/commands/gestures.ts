@@ -205,8 +205,10 @@ export function handlesOf({ box, element, quad, outline, stated, anchor, isFree,
   const hasFontSize = isDraggable(element, "font_size") && (element.font_size ?? !element.transcript_source);
   return Object.entries(HANDLES).flatMap(([name, at]): Handle[] => {
     const axes = AXES.filter((axis) => at[axis] !== 0.5);
-    if (animated.includes("scale") && axes.length === 2)
-      return [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scales: "scale" }];
+    if (animated.includes("scale") && axes.length === 2) {
+      const pivot = perAxis((axis) => (isText ? 0.5 : 1 - at[axis]));
+      return [{ name, at, axes, quad: outline, pivot, scales: "scale" }];
+    }
     if (isGroup(element))
       return axes.length === 2 && isDraggable(element, "scale")
         ? [{ name, at, axes, quad, pivot: [0.5, 0.5], scales: "scale" }]
@@ -258,17 +260,17 @@ export function resize(placement: Placement, handle: Handle, pointer: Vector, sn
     guides: guide && factor === wanted ? [guide] : [],
   };
   if (Math.abs(factor - 1) * Math.hypot(...lever) < 0.5) return { ...outcome, fields: {} };
+  const shift = perAxis((axis) => (anchor[axis] - pivot[axis]) * (factors[axis] - 1));
+  const moved = !box.in_flow && positionFields(placement, toBasis(placement.axes, fromBasis(handle.quad.sides, shift)));
   if (scales === "scale")
-    return { ...outcome, fields: { scale: Math.round((quantity(element.scale)?.amount ?? 100) * factor) } };
+    return { ...outcome, fields: { scale: Math.round((quantity(element.scale)?.amount ?? 100) * factor), ...moved } };
   if (scales) {
     // A text that shrinks to fit would not grow without its box.
     const height = element.text_fit === "shrink" && quantity(element.height) ? sizeFields(placement, [1], factor) : {};
     return { ...outcome, fields: { font_size: inUnitOf(fontSize, fontPixels * factor, 0, layout), ...height } };
   }
-  const shift = perAxis((axis) => (anchor[axis] - pivot[axis]) * (factors[axis] - 1));
-  const by = toBasis(placement.axes, fromBasis(handle.quad.sides, shift));
   return {
     ...outcome,
-    fields: { ...sizeFields(placement, axes, factor), ...(!box.in_flow && positionFields(placement, by)) },
+    fields: { ...sizeFields(placement, axes, factor), ...moved },
   };
 }

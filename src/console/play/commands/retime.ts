@@ -127,7 +127,7 @@ function canStretch(element: Element): boolean {
 }
 
 /** What has lasted to the end of a box or scene continues to. */
-function withContentToEnd(original: string, layout: FrameLayout, container: ElementSpan): string {
+export function withContentToEnd(original: string, layout: FrameLayout, container: ElementSpan): string {
   let text = original;
   for (const [path, child] of childrenOf(parse(original), container.path)) {
     const span = spanOf(layout, path, container.start);

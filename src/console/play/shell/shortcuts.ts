@@ -1,6 +1,7 @@
 /** The keys that act on the document and its selection. Those of playback are the monitor's. */
 import { editWords, renameElement } from "../canvas/words";
 import { nudge } from "../commands/align";
+import { removeKeyframe } from "../commands/animate";
 import { forEach } from "../commands/command";
 import { selectable } from "../commands/flow";
 import { group, ungroup } from "../commands/grouping";
@@ -82,7 +83,8 @@ function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   if (emphasis) return () => run(({ text }) => ({ text: withStyle(text, selected, emphasis), selected }));
   if (key === "F2") return () => renameElement(selected);
   if (chord === "g") return () => run(shiftKey ? ungroup : group);
-  if (key === "Delete" || key === "Backspace") return () => run(forEach(remove));
+  const isKeyframe = ui.keyframe.value?.step === store.present.value && ui.keyframe.value.time === ui.time.value;
+  if (key === "Delete" || key === "Backspace") return () => run(isKeyframe ? removeKeyframe : forEach(remove));
   if (key === "Escape") return () => select([]);
   if (key === "Enter" && !target.closest("button")) return () => editWords(selected);
   if (arrow?.[1] && altKey) return () => run(stepped(arrow[1]));

@@ -18,6 +18,8 @@ export const time = signal(0);
 export const copyIndex = signal(0);
 /** The path of the text or speech that is being edited in the preview. */
 export const typing = signal<string>();
+/** The keyframe that was clicked last. It is chosen until the selection, the document or the playhead changes. */
+export const keyframe = signal<{ step: object; time: number }>();
 export const dialog = signal<JSX.Element>();
 /** The outcome of the last action. */
 export const message = signal<Message>({});

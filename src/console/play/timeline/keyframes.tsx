@@ -8,6 +8,7 @@ import { isAt, momentOf, tracksOf } from "../document/keyframes";
 import type { Layout } from "../document/layout";
 import { run, select } from "../state/dispatch";
 import * as store from "../state/store";
+import * as ui from "../state/ui";
 import type { Drag, Pointer } from "../widgets/drag";
 import { IconButton } from "../widgets/icons";
 import type { Bar } from "./lanes";
@@ -45,6 +46,7 @@ export function Keyframes({ bar: { span, element }, layout, drag, onSeek }: Keyf
   function open(time: number): void {
     select([span.path]);
     onSeek(time);
+    ui.keyframe.value = { step: store.present.value, time };
   }
 
   function press(event: JSX.TargetedPointerEvent<HTMLElement>, from: number): void {
@@ -64,6 +66,7 @@ export function Keyframes({ bar: { span, element }, layout, drag, onSeek }: Keyf
         .map((time) => (
           <button
             class="keyframe"
+            aria-current={span.path === store.selected.value && time === onFrame(ui.time.value)}
             aria-label={`Keyframe of ${labelOf(element)} at ${time.toFixed(2)} s`}
             style={{ left: percent((moved?.from === time ? moved.to : time) / layout.duration) }}
             onPointerDown={(event) => press(event, time)}
