@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use serde_json::json;
 
-use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, decoded_sound, ffmpeg, numbered_clip};
+use crate::support::clips::{
+    HEIGHT, WIDTH, decoded_numbers, decoded_sound, ffmpeg, number_of, numbered_clip,
+};
 use crate::support::server::{node, shared_turn};
 
 fn number(name: &str, default: u64) -> u64 {
@@ -23,6 +25,7 @@ async fn jitter_loses_at_most_one_frame_more_than_in_ffmpeg() -> Result<()> {
     let origin = bench.origin().await?;
     let server = node().segment_cache(1 << 28).start().await?;
     let api = server.api()?;
+    let client = reqwest::Client::builder().no_proxy().build()?;
     for case in 0..number("FRAMELANE_CASES", 4) {
         let seed = number("PROPTEST_RNG_SEED", 1) % 100_000 + case;
         let jitter = 0.005 + 0.008 * (seed % 4) as f64;
@@ -66,6 +69,17 @@ async fn jitter_loses_at_most_one_frame_more_than_in_ffmpeg() -> Result<()> {
             shown,
             "from the cache"
         );
+        for (frame, number) in (0_u32..).zip(&shown).step_by(19) {
+            let mut preview = request.clone();
+            preview["at"] = json!((f64::from(frame) + 0.01) / 30.0);
+            let response = client
+                .post(format!("{}/v1/preview", api.edge()))
+                .json(&preview)
+                .send()
+                .await?;
+            let luma = image::load_from_memory(&response.bytes().await?)?.to_luma8();
+            assert_eq!(number_of(&luma, WIDTH, 1), *number, "preview of {frame}");
+        }
         request["window"] = json!({"from": 3, "to": 5});
         assert_eq!(
             decoded_numbers(&bench.rendered(&api, &request).await?.file),
