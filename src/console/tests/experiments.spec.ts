@@ -92,7 +92,7 @@ test("Save offers a tried value as the default, and asks before it stores an err
   await expect(page.getByText("Saved version 2. A call does not get the shown Was unless")).toBeVisible();
   expect(await expand(request, await stored(), { price: 9 })).toBe("9 only");
   await button(page, "Make default").click();
-  await expect(page.getByText("Saved version 3.")).toBeVisible();
+  await expect(page.getByText("Saved version 3. Was has a new default.")).toBeVisible();
 
   page.removeAllListeners("dialog");
   await replace(page, { ...AD, width: -1 });
@@ -101,6 +101,23 @@ test("Save offers a tried value as the default, and asks before it stores an err
   await question.dismiss();
   await expect(page.getByText("Nothing was saved.")).toBeVisible();
   expect(await expand(request, await stored(), { price: 9 })).toBe("9 120");
+});
+
+test("a variable's dialog sets its default, and a call without optional values gets it", async ({ page, request }) => {
+  const stored = await open(page, request, AD);
+  await page.getByLabel("Was", { exact: true }).fill("120");
+  await button(page, "Edit variable").last().click();
+  await expect(page.getByRole("dialog")).toContainText("A call without it gets no value.");
+  await page.getByLabel("Make the shown value the default").check();
+  await button(page, "Apply").click();
+  await page.keyboard.press("Control+s");
+  await expect(page.getByText("Saved version 2. Was has a new default.")).toBeVisible();
+
+  await button(page, "Use template").click();
+  await page.getByLabel("Leave out optional values").check();
+  await expect(page.getByLabel("Code")).not.toContainText('"was"');
+  const { values } = JSON.parse((await page.getByLabel("Code").textContent()).match(/--data-raw '(.*)'/s)[1]);
+  expect(await expand(request, await stored(), values)).toBe("9 120");
 });
 
 test.describe(() => {

@@ -52,6 +52,14 @@ export function shownOnly(template: Composition, entered: Values): Change[] {
   });
 }
 
+/** The variables that have a default in both versions, but not the same one. */
+export function changedDefaults(before: Composition, after: Composition): string[] {
+  return Object.keys(after.variables ?? {}).filter((name) => {
+    const [previous, next] = [before, after].map(({ variables }) => variables?.[name]?.default);
+    return previous !== undefined && next !== undefined && JSON.stringify(previous) !== JSON.stringify(next);
+  });
+}
+
 /** The composition's own value would hide the default. */
 export function withDefault(text: string, { name, value }: Change): string {
   return withValue(without(text, ["values", name]), ["variables", name, "default"], value);

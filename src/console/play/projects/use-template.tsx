@@ -5,6 +5,7 @@ import { apiKey } from "../../shared/api";
 import { Alert, CopyButton, Dialog } from "../../shared/components";
 import { useAction } from "../../shared/hooks";
 import { type Variable, asText } from "../document/composition";
+import { without } from "../document/values";
 import { checked } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -16,9 +17,9 @@ import { save } from "./versions";
 const KINDS = ["One video", "A batch", "Without a project"] as const;
 type Kind = (typeof KINDS)[number];
 
-function callOf(kind: Kind, id = ""): Call {
+function callOf(kind: Kind, id: string, omitted: string[]): Call {
   const composition = store.composition.value ?? {};
-  const values = filledIn(composition, store.values.value);
+  const values = without(filledIn(composition, store.values.value), omitted);
   const shared = { server: new URL(".", location.href).href.slice(0, -1), needsKey: apiKey() !== "" };
   if (kind === "A batch")
     return {
@@ -56,10 +57,13 @@ function Variables({ variables }: { variables: [string, Variable | null][] }): J
 export function UseTemplate(): JSX.Element {
   const [kind, setKind] = useState<Kind>("One video");
   const [language, setLanguage] = useState<Language>("curl");
+  const [usesDefaults, setUsesDefaults] = useState(false);
   const action = useAction();
   const { project } = store.origin.value;
   const needsProject = kind !== "Without a project";
-  const call = callOf(kind, project?.id);
+  const variables = Object.entries(store.template.value?.variables ?? {});
+  const optional = variables.filter(([, variable]) => variable?.default !== undefined).map(([name]) => name);
+  const call = callOf(kind, project?.id ?? "", needsProject && usesDefaults ? optional : []);
   const code = project || !needsProject ? codeOf(language, call) : "";
   const error = checked.value?.diagnostics.find(({ severity }) => severity === "error");
   return (
@@ -101,6 +105,12 @@ export function UseTemplate(): JSX.Element {
             <span class="grow" />
             <CopyButton label="Copy the call" text={code} />
           </div>
+          {needsProject && optional.length > 0 && (
+            <label class="row">
+              <input type="checkbox" checked={usesDefaults} onChange={() => setUsesDefaults(!usesDefaults)} />
+              Leave out optional values, so that the call follows changes of their defaults
+            </label>
+          )}
           <pre class="call" role="region" aria-label="Code" tabIndex={0}>
             {code}
           </pre>
@@ -116,7 +126,7 @@ export function UseTemplate(): JSX.Element {
               </>
             )}
           </p>
-          <Variables variables={Object.entries(store.template.value?.variables ?? {})} />
+          <Variables variables={variables} />
         </>
       )}
     </Dialog>

@@ -7,7 +7,7 @@ import { run, settled } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { breakage, checkChanges } from "./breakage";
-import { shownOnly, withDefault } from "./saving";
+import { changedDefaults, shownOnly, withDefault } from "./saving";
 
 export interface Version {
   base: string;
@@ -115,9 +115,12 @@ async function create(name: string, text: string): Promise<store.Opened> {
   return { id, name, version };
 }
 
-function announceSaved(version: number): void {
+function announceSaved(version: number, defaults: string[]): void {
+  const saved = [`Saved version ${version}.`, ...defaults.map((name) => `${wordsOf(name)} has a new default.`)].join(
+    " ",
+  );
   const shown = shownOnly(store.composition.value ?? {}, store.entered.value);
-  if (!shown.length) return ui.tell(`Saved version ${version}.`);
+  if (!shown.length) return ui.tell(saved);
   const names = listOf(shown.map(({ name }) => wordsOf(name)));
   const offers = shown.map((change) => ({
     label: shown.length > 1 ? `Make default: ${wordsOf(change.name)}` : "Make default",
@@ -127,7 +130,7 @@ function announceSaved(version: number): void {
     },
   }));
   ui.tell(
-    `Saved version ${version}. A call does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
+    `${saved} A call does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
     offers,
   );
 }
@@ -153,7 +156,7 @@ export function save(name?: string): Promise<void> {
     batch(() => {
       if (store.toSave.value.text === text) store.amend({ text, group: undefined });
       store.setOrigin({ base: text, project });
-      announceSaved(project.version);
+      announceSaved(project.version, saved ? changedDefaults(saved, parse(text)) : []);
     });
   });
 }
