@@ -1,6 +1,8 @@
 /** The output is what the playground has shown, with 500 ms of latency. */
 import { spawnSync } from "node:child_process";
-import { expect } from "@playwright/test";
+import { expect, test as unit } from "@playwright/test";
+import { declared } from "../play/commands/declare";
+import { withField } from "../play/commands/seeds";
 import {
   addLatency,
   audit,
@@ -56,6 +58,23 @@ test.describe(() => {
     await button(page, "Use this frame for all").click();
     await expectDraft(page).toHaveProperty("encoding.at", 1.9);
   });
+});
+
+unit("the thumbnail's time becomes the frame of an image, and returns with the video", () => {
+  const video = { output_format: "mp4", thumbnail_time: 4, encoding: {} };
+  const image = withField(JSON.stringify(video), ["output_format"], "png");
+  expect(JSON.parse(image)).toEqual({ output_format: "png", encoding: { at: 4 } });
+  expect(JSON.parse(withField(image, ["output_format"], "mp4"))).toEqual(video);
+  expect(JSON.parse(withField(image, ["output_format"], "mp3"))).toEqual({ output_format: "mp3", encoding: {} });
+});
+
+unit("a clip that becomes a variable loses the name of its file, but not a given one", () => {
+  const declaration = { field: "source_url", variable: { type: "url" } };
+  for (const [name, expected] of Object.entries({ "clip.mp4": "Main clip", Intro: "Intro" })) {
+    const original = JSON.stringify({ elements: [{ type: "video", name, source_url: "https://a.example/a" }] });
+    const { text } = declared(original, "elements[0]", "main_clip", declaration);
+    expect(JSON.parse(text).elements[0].name).toBe(expected);
+  }
 });
 
 test("a lengthened group keeps its content, and an overlay at the end stays there", async ({ page, request }) => {

@@ -13,6 +13,7 @@ const TEXT_FIELDS = ["text", "script", "font_family", "name", "qr"];
 const KEYWORDS = "loop true false none True False None and or not in is if else".split(" ");
 const NAME = /^[\p{L}_][\p{L}\p{M}\p{N}_]*$/u;
 const TYPED = /(?<!\\)\{\{\s*(\p{L}[\p{L}\p{M}\p{N}_ ]*?)\s*\}\}/gu;
+const FILE_NAME = /\.[a-z][a-z\d]{1,3}$/i;
 const MAX_NAME_BYTES = 64;
 /** The space around a fitted text: in lines, and in canvas widths. */
 const FIT_SLACK = 0.1;
@@ -81,7 +82,11 @@ export function suitableNames({ variables }: Composition, { field, variable }: D
 }
 
 export function withPlaceholder(text: string, path: string, name: string, { field, unit }: Declaration): string {
-  return withValue(text, [...steps(path), field], `{{${name}}}${unit ?? ""}`);
+  const bound = withValue(text, [...steps(path), field], `{{${name}}}${unit ?? ""}`);
+  const label = [...steps(path), "name"];
+  // An added file gives its name to the element, which now shows any file.
+  const isStale = field === "source_url" && FILE_NAME.test(asText(valueAt(parse(text), label)));
+  return isStale ? withValue(bound, label, wordsOf(name)) : bound;
 }
 
 /** The fields that keep any value of a text within the lines that it has now, and on the canvas. */

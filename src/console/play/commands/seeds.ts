@@ -1,14 +1,15 @@
 /** The first values of new objects and list items, and the fields that others cannot do without. */
 import type { JSONPath } from "jsonc-parser";
 import { named } from "../document/clips";
-import { type Values, elementsOf, isObject, isWithin, parse } from "../document/composition";
+import { type Values, elementsOf, isAudio, isObject, isWithin, parse, valueAt } from "../document/composition";
 import { type Field, entryOf, fieldOf } from "../document/fields";
-import { nodeAt, withValue, without } from "../document/json";
+import { nodeAt, withFields, withValue, without } from "../document/json";
 import { STILL_TIME, isStill } from "../document/requests";
 import type { Schema } from "../document/schema";
 
 /** In a list, these ascend. */
 const POSITIONS = ["time", "start", "offset"];
+const THUMBNAIL_TIME = ["thumbnail_time"];
 const COLORS = ["#4f46e5", "#f43f8e"];
 const SHADOW = { shadow_color: "#00000080" };
 const NEEDED_ON_CANVAS: Record<string, Values> = { width: { height: 720 }, height: { width: 1280 } };
@@ -23,10 +24,20 @@ const NEEDED_ON_ELEMENT: Record<string, Values> = {
   fit_speed: { duration: "end" },
 };
 
+/** A video's thumbnail becomes the frame of an image, and the reverse. Each field warns in the other formats. */
+function withFormat(original: string, format: unknown): string {
+  const text = withFields(original, [], { output_format: format });
+  const [from, to] = isStill(format) ? [THUMBNAIL_TIME, STILL_TIME] : [STILL_TIME, THUMBNAIL_TIME];
+  const composition = parse(text);
+  const time = valueAt(composition, from);
+  if (time === undefined) return text;
+  const cleared = without(text, from);
+  return isAudio(composition) || nodeAt(text, to) ? cleared : withValue(cleared, to, time);
+}
+
 /** Sets a field, with those that it needs. `undefined` removes it. */
 export function withField(original: string, location: JSONPath, value: unknown): string {
-  if (location.join() === "output_format" && !isStill(value) && nodeAt(original, STILL_TIME))
-    return withField(without(original, STILL_TIME), location, value);
+  if (location.join() === "output_format") return withFormat(original, value);
   if (value === undefined) return without(original, location);
   const owner = location.slice(0, -1);
   const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : NEEDED_ON_CANVAS;

@@ -147,7 +147,7 @@ export function TransitionPicker({
     <Picker title="Transition" choices={catalogue("transitions", names)} onPick={apply} onClose={onClose}>
       <div class="row options">
         <span class="muted">
-          From “{outgoing}” to “{incoming}”
+          From “{outgoing}” to “{incoming}”, at {to.start.toFixed(2)} s
         </span>
         <label class="row">
           Seconds
