@@ -284,6 +284,16 @@ impl Index {
         self.times.is_empty()
     }
 
+    /// Every word as a match.
+    pub(crate) fn each_word(&self) -> Vec<Match> {
+        let whole = |time: &Range<MediaTime>| Match {
+            start: time.start,
+            end: time.end,
+            errors: 0,
+        };
+        self.times.iter().map(whole).collect()
+    }
+
     /// Lists of matches without errors, each in order: of whole words, as written, and then within words.
     pub(crate) fn exact<'a>(&'a self, query: &'a Query) -> impl Iterator<Item = Vec<Match>> + 'a {
         let searches = [

@@ -94,6 +94,30 @@ fn an_exact_match_yields_if_a_later_scene_would_have_none() {
 }
 
 #[test]
+fn a_line_of_markup_alone_lasts_until_the_next_word() {
+    let ends = |speech: &str, lines: &[&str]| {
+        let scenes = Vec::from_iter(lines.iter().map(|line| until(line, json!({}))));
+        let (timeline, warnings) = narrated(speech, json!({"time": 2}), &scenes).unwrap();
+        let pauses = warnings.iter().filter(|one| one.contains("only markup"));
+        let ends = (0..lines.len()).map(|index| span(&timeline, index)[1]);
+        (Vec::from_iter(ends), pauses.count())
+    };
+    let script = [
+        "[INTRO MUSIC FADES IN]",
+        "Hello.",
+        "(Beat)",
+        "The best.",
+        "[pause]",
+    ];
+    assert_eq!(
+        ends("Hello. The best.", &script),
+        (vec![2.0, 3.0, 3.033, 5.0, 5.033], 3)
+    );
+    assert_eq!(ends("Hello [Music] bye", &["[Music]"]), (vec![4.0], 0));
+    assert_eq!(ends("intro musing fades in", &script[..1]), (vec![6.0], 0));
+}
+
+#[test]
 fn a_parenthesis_is_left_out_only_if_it_is_not_spoken() {
     for (speech, end) in [
         ("Buy it now with free shopping. Bye", 6.0),

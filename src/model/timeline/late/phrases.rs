@@ -113,6 +113,14 @@ impl<'a> Phrases<'a> {
         // Any estimate may have moved this phrase's element.
         let is_pending = clips.values().any(|words| words.is_pending);
         let mut result = search.run(words, &mut self.comparisons);
+        if !is_pending && let Some(pause) = search.pause(words, origin, result.as_ref().ok()) {
+            warnings.push(Warning::of(
+                phrase.field_path(),
+                WarningCode::ScriptMismatch,
+                "the phrase is only markup, which is not spoken, so it ends where the next word starts",
+            ));
+            result = Ok(pause);
+        }
         if result.is_err() && window.is_some() {
             let first = anywhere.run(words, &mut self.comparisons);
             if phrase.relation == Relation::Until {
@@ -241,6 +249,32 @@ impl Search<'_> {
             self.closest(prose.as_slice(), words, comparisons)
                 .or(Err(error))
         })
+    }
+
+    /// The pause from `origin` that a line such as `(Beat)` stands for. `None`: the phrase has words, or was `found` spoken.
+    fn pause(
+        &self,
+        words: &PlayedWords,
+        origin: MediaTime,
+        found: Option<&Match>,
+    ) -> Option<Match> {
+        let is_exact = found.is_some_and(|found| found.errors == 0);
+        if is_exact || self.phrase.relation != Relation::Until || self.window.is_none() {
+            return None;
+        }
+        let spoken = Script::parse(&self.phrase.text).for_voice().text;
+        if spoken.contains(char::is_alphanumeric) {
+            return None;
+        }
+        let next_word = self.choose(&words.index.each_word());
+        let end = next_word.map_or(origin, |word| word.start.max(origin));
+        let pause = Match {
+            start: end,
+            end,
+            errors: 0,
+        };
+        // A later approximate match is a word of another line.
+        found.is_none_or(|found| found.start > end).then_some(pause)
     }
 
     /// Closer matches take precedence, since sentences of a list may differ in one word.
