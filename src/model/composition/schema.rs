@@ -22,10 +22,6 @@ pub fn json_schema() -> Value {
         json!("https://json-schema.org/draft/2020-12/schema"),
     );
     schema.insert("title".into(), json!("Composition"));
-    schema.insert(
-        "dependentRequired".into(),
-        json!({ "width": ["height"], "height": ["width"] }),
-    );
     let given = |name: &str| {
         let value = json!({ name: { "type": "string" } });
         json!({ "required": [name], "properties": value })
