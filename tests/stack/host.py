@@ -20,7 +20,7 @@ if not Path("/opt/package.deb").exists():
 
 
 def sh(line):
-    done = subprocess.run(["bash", "-ec", line], cwd="/root", capture_output=True, text=True, timeout=600)
+    done = subprocess.run(["bash", "-ec", line], cwd="/srv", capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, f"{line}: {done.stdout}{done.stderr}"
     return done.stdout.strip()
 
@@ -91,5 +91,5 @@ class Installed(unittest.TestCase):
         until(lambda: self.api(f"{path}?wait=60")["finished_at"], 600)
         render = self.api(path)
         self.assertEqual(render["status"], "completed", render)
-        urllib.request.urlretrieve(render["output"]["url"], "/root/output")
+        urllib.request.urlretrieve(render["output"]["url"], "/srv/output")
         return json.loads(sh("framelane probe --json output"))

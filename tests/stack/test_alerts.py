@@ -45,8 +45,8 @@ class Alerts(Installed):
         self.expect("No framelane server responds")
 
     def test_the_bucket_denies_access_or_is_read_only(self):
-        self.run_unit("s3", "--property StandardOutput=truncate:/root/s3.json /opt/s3 /root/bucket")
-        s3 = until(lambda: json.loads(Path("/root/s3.json").read_text()))
+        self.run_unit("s3", "--property StandardOutput=truncate:/srv/s3.json /opt/s3 /srv/bucket")
+        s3 = until(lambda: json.loads(Path("/srv/s3.json").read_text()))
 
         def set_policy(rule):
             forward = f"proxy_pass {s3['endpoint']}; proxy_set_header Host $http_host;"

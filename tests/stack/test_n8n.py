@@ -85,7 +85,7 @@ class Workflows(Installed):
         rows = [f"Café {row},{row}.50,http://127.0.0.1:8000/photo-1.jpg" for row in range(1, 301)]
 
         def render(workflow, lines):
-            Path("/root/rows.csv").write_text("\n".join(["Name,Price,Photo", *lines]), "utf-8-sig")
+            Path("/srv/rows.csv").write_text("\n".join(["Name,Price,Photo", *lines]), "utf-8-sig")
             return self.execute(workflow, "rows.csv")
 
         with self.subTest("300 rows, one of which fails"):

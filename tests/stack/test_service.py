@@ -67,9 +67,9 @@ class Service(Installed):
     def test_caddy(self):
         tls = "tls /etc/ssl/certs/framelane.pem /etc/ssl/private/framelane.key"
         site = (DOC / "config/proxy/Caddyfile").read_text().replace(".com {", ".com {\n" + tls)
-        Path("/root/Caddyfile").write_text(site)
+        Path("/srv/Caddyfile").write_text(site)
         sh("systemctl stop nginx")
-        self.run_unit("caddy", "/opt/tools/conda/bin/caddy run --config /root/Caddyfile")
+        self.run_unit("caddy", "/opt/tools/conda/bin/caddy run --config /srv/Caddyfile")
         self.check_proxy()
 
     def check_proxy(self):
