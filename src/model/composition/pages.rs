@@ -36,6 +36,9 @@ const COMMON: [(&Table, &str); 5] = [
     (InheritedStyle::TABLE, "Inherited text style"),
 ];
 
+/// Elements that have all the fields of another, whose page documents them.
+const BASES: [(&str, &str); 2] = [("box", "scene"), ("media", "video")];
+
 /// Every object except the elements, with a link to the section that documents it.
 const OBJECTS: [(&Table, &str); 35] = [
     (FitSpeed::TABLE, "late-values.md#fitted-speed"),
@@ -159,35 +162,63 @@ fn change_label(change: &Change) -> String {
     }
 }
 
-/// An element's own fields, then links to its common fields with what differs in it.
+/// Removes the fields that `other` documents.
+fn remove_shared(fields: &mut Vec<Field>, other: &Table) {
+    let shared = other.fields();
+    fields.retain(|field| {
+        shared
+            .iter()
+            .all(|other| (other.name, other.doc) != (field.name, field.doc))
+    });
+}
+
+/// An element's own fields, then links to its other fields with what differs in it.
 fn element_section(element: &Table) -> String {
     let mut own = element.fields();
+    own.retain(|field| field.name != "type" && field.is_rendered);
     let mut links = Vec::new();
+    let mut differences = Vec::new();
     for (common, heading) in COMMON {
         let Some(changes) = changes(element, common) else {
             continue;
         };
-        let shared = common.fields();
-        own.retain(|field| {
-            shared
-                .iter()
-                .all(|other| (other.name, other.doc) != (field.name, field.doc))
-        });
-        let anchor = heading.to_lowercase().replace(' ', "-");
-        let labels: Vec<_> = changes
-            .iter()
-            .filter(|change| change.is_listed)
-            .map(change_label)
-            .collect();
-        let differences = if labels.is_empty() {
-            "—".to_owned()
-        } else {
-            labels.join("; ")
-        };
-        links.push([format!("[{heading}](common.md#{anchor})"), differences]);
+        remove_shared(&mut own, common);
+        let title = heading.to_lowercase();
+        links.push(format!("[{title}](common.md#{})", title.replace(' ', "-")));
+        let listed = changes.iter().filter(|change| change.is_listed);
+        differences.extend(listed.map(change_label));
     }
-    let links = markdown(["Common fields", "Differences"], links.into_iter());
-    format!("{}\n{links}", field_table(&own))
+    let mut section = String::new();
+    for base in Elements::TABLES {
+        if BASES.contains(&(element.name, base.name)) {
+            remove_shared(&mut own, base);
+            let _ = writeln!(
+                section,
+                "It has the fields of a [{0}]({0}.md#fields).\n",
+                base.name
+            );
+        }
+    }
+    if !own.is_empty() {
+        section += &field_table(&own);
+        section += "\n";
+    }
+    let _ = writeln!(
+        section,
+        "Its common fields are those for {}.",
+        links.join(", ")
+    );
+    if !differences.is_empty() {
+        let _ = writeln!(section, "Here, {}.", differences.join("; "));
+    }
+    section
+}
+
+/// The fields of an object other than an element. The composition's text style is on the common page.
+fn object_table(object: &Table) -> String {
+    let mut fields = object.fields();
+    remove_shared(&mut fields, InheritedStyle::TABLE);
+    field_table(&fields)
 }
 
 /// The elements that include a field group, then its fields.
@@ -213,19 +244,15 @@ fn names(rows: impl Iterator<Item = (&'static str, &'static str)>) -> String {
     markdown(["Name", "Description"], rows)
 }
 
-/// A table of items with their description, parameters, measured cost and strip.
-fn items(kind: &str, rows: impl Iterator<Item = (&'static str, &'static str, String)>) -> String {
+/// An item's description with its strip, and its measured cost.
+fn item(kind: &str, name: &str, about: &str) -> [String; 2] {
+    let key = format!("{kind}:{name}\t");
     let costs = include_str!("../plan/costs.tsv");
-    let rows = rows.map(|(name, about, parameters)| {
-        let key = format!("{kind}:{name}\t");
-        let cost = costs.lines().find_map(|line| line.strip_prefix(&key));
-        [
-            format!("`{name}`: {about}<br>![{name}](../pictures/catalogue/{kind}s-{name}.jpg)"),
-            parameters,
-            cost.unwrap_or("not measured").to_owned(),
-        ]
-    });
-    markdown(["Type", "Parameters", "Cost"], rows)
+    let cost = costs.lines().find_map(|line| line.strip_prefix(&key));
+    [
+        format!("`{name}`: {about}<br>![{name}](../pictures/catalogue/{kind}s-{name}.jpg)"),
+        cost.unwrap_or("not measured").to_owned(),
+    ]
 }
 
 fn motion_parameters(row: &catalogue::Motion) -> String {
@@ -244,35 +271,31 @@ fn motion_parameters(row: &catalogue::Motion) -> String {
     }
 }
 
-fn effect_parameters(row: &catalogue::Effect) -> String {
-    let settings = (row.name == "chroma_key").then_some("chroma_settings");
-    code_list(["intensity"].into_iter().chain(settings))
-}
-
 /// The transitions. Those that draw nothing come last, without a strip or a cost.
 fn transition_table() -> String {
     let drawn = TRANSITIONS
         .iter()
         .filter(|row| row.is_rendered())
-        .map(|row| (row.name, row.about, code_list(["duration"])));
-    let mut table = items("transition", drawn);
+        .map(|row| item("transition", row.name, row.about));
+    let mut table = markdown(["Type", "Cost"], drawn);
     for row in TRANSITIONS.iter().filter(|row| !row.is_rendered()) {
-        let _ = writeln!(table, "| `{}`: {} | `duration` | — |", row.name, row.about);
+        let _ = writeln!(table, "| `{}`: {} | — |", row.name, row.about);
     }
     table
 }
 
 /// Every generated table, by the name in its marker.
 fn tables() -> Vec<(&'static str, String)> {
-    let motions = MOTIONS
-        .iter()
-        .map(|row| (row.name, row.about, motion_parameters(row)));
+    let motions = MOTIONS.iter().map(|row| {
+        let [description, cost] = item("motion", row.name, row.about);
+        [description, motion_parameters(row), cost]
+    });
     let effects = EFFECTS
         .iter()
-        .map(|row| (row.name, row.about, effect_parameters(row)));
+        .map(|row| item("effect", row.name, row.about));
     let mut tables = vec![
-        ("motions", items("motion", motions)),
-        ("effects", items("effect", effects)),
+        ("motions", markdown(["Type", "Parameters", "Cost"], motions)),
+        ("effects", markdown(["Type", "Cost"], effects)),
         ("transitions", transition_table()),
         (
             "presets",
@@ -285,7 +308,7 @@ fn tables() -> Vec<(&'static str, String)> {
     ];
     tables.extend(Elements::TABLES.map(|table| (table.name, element_section(table))));
     tables.extend(COMMON.map(|(table, _)| (table.name, common_section(table))));
-    tables.extend(OBJECTS.map(|(table, _)| (table.name, field_table(&table.fields()))));
+    tables.extend(OBJECTS.map(|(table, _)| (table.name, object_table(table))));
     tables
 }
 

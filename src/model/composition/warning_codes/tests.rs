@@ -31,15 +31,18 @@ fn errors_page() -> String {
     let mut tables = String::new();
     for &(heading, rows) in SECTIONS {
         writeln!(tables, "\n### {heading}\n").unwrap();
-        tables += "| Code | Severity | Cause and effect | Remedy |\n| --- | --- | --- | --- |\n";
+        tables += "| Code | Cause and effect | Remedy |\n| --- | --- | --- |\n";
         for &Row {
             code,
             cause,
             remedy,
         } in rows
         {
-            let severity = severity(code);
-            writeln!(tables, "| `{code}` | {severity} | {cause} | {remedy} |").unwrap();
+            let mark = match WarningSeverity::of(code) {
+                WarningSeverity::Warning => "",
+                WarningSeverity::Note => " (note)",
+            };
+            writeln!(tables, "| `{code}`{mark} | {cause} | {remedy} |").unwrap();
         }
     }
     format!("{before}{START}{tables}\n{END}{after}")
