@@ -2,6 +2,7 @@
 
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import median
 from urllib.parse import urlencode
@@ -19,6 +20,8 @@ COLUMNS = [
     "km={{ row['Distance (m)'] / 1000 }}",
     "moments.1.photo={{ images|split(' ')|first }}",
 ]
+# A binary, its rows and their `columns`.
+Side = tuple[Path, str, list[str]]
 
 
 def files() -> tuple[str, str]:
@@ -31,7 +34,7 @@ def files() -> tuple[str, str]:
     return "\n".join(export), "\n".join(cleaned)
 
 
-def dry_run(binary: Path, media: Path, rows: str, columns: list[str]) -> tuple[float, float]:
+def dry_run(media: Path, binary: Path, rows: str, columns: list[str]) -> tuple[float, float]:
     """The CPU seconds, and the peak RSS of a new server in MiB."""
     template = json.loads(TEMPLATE.read_text().replace("media/", "https://example.com/"))
     with serve(binary, media) as server:
@@ -47,11 +50,14 @@ def dry_run(binary: Path, media: Path, rows: str, columns: list[str]) -> tuple[f
     return cpu, peak
 
 
-def compare(title: str, ours: list[tuple[float, float]], theirs: list[tuple[float, float]], bound: float) -> bool:
+def compare(title: str, sides: list[Side], media: Path, pairs: int, bound: float) -> bool:
+    """Both sides run concurrently, because a shared machine's speed drifts by more than the bound."""
+    with ThreadPoolExecutor() as pool:
+        runs = [list(pool.map(lambda side: dry_run(media, *side), sides)) for _ in range(pairs)]
     ratios = []
     for index, unit in enumerate(["CPU s", "MiB"]):
-        ratios.append(median(one[index] / other[index] for one, other in zip(ours, theirs, strict=True)))
-        figures = " / ".join(f"{median(run[index] for run in runs):.2f}" for runs in (ours, theirs))
+        ratios.append(median(ours[index] / theirs[index] for ours, theirs in runs))
+        figures = " / ".join(f"{median(run[index] for run in side):.2f}" for side in zip(*runs, strict=True))
         print(f"{title}: {figures} {unit}, ratio {ratios[-1]:.2f} (bound {bound})", flush=True)
     return max(ratios) <= bound
 
@@ -60,13 +66,9 @@ def measure(binary: Path, media: Path, pairs: int, former: Path | None) -> bool:
     """Returns whether all figures are within their bounds."""
     sources.copy_originals(media)
     export, cleaned = files()
-    computed, plain, earlier = [], [], []
-    for _ in range(pairs):
-        computed.append(dry_run(binary, media, export, COLUMNS))
-        plain.append(dry_run(binary, media, cleaned, []))
-        if former:
-            earlier.append(dry_run(former, media, cleaned, []))
-    results = [compare("Computed / cleaned", computed, plain, MAX_RATIO)]
+    plain: Side = (binary, cleaned, [])
+    results = [compare("Computed / cleaned", [(binary, export, COLUMNS), plain], media, pairs, MAX_RATIO)]
     if former:
-        results.append(compare("Cleaned / former build", plain, earlier, MAX_FORMER_RATIO))
+        sides: list[Side] = [plain, (former, cleaned, [])]
+        results.append(compare("Cleaned / former build", sides, media, pairs, MAX_FORMER_RATIO))
     return all(results)
