@@ -49,6 +49,9 @@ pub(super) async fn run(
         .map_err(|_| TIMED_OUT)?
 }
 
+/// Has glibc ask for transparent huge pages, which saves page faults and TLB misses on a model's weights.
+const HUGE_PAGES: (&str, &str) = ("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1");
+
 /// A running engine. Dropping it kills the process.
 #[derive(Debug)]
 pub(super) struct Engine {
@@ -63,7 +66,7 @@ impl Engine {
         let mut command = tokio::process::Command::new(program);
         command
             .env_clear()
-            .envs([NO_TELEMETRY])
+            .envs([NO_TELEMETRY, HUGE_PAGES])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
