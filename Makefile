@@ -116,7 +116,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store
 	.ci/vulkan
 	.ci/setup portraits
-	$(TEST) --test main -- speech::portraits --ignored
+	$(TEST) --test main -- speech::portraits speech::engine --ignored
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests

@@ -4,6 +4,7 @@
 
 mod ggml;
 mod speak;
+mod threads;
 mod transcribe;
 
 use std::io::{self, Write as _};

@@ -43,20 +43,29 @@ fn framelane(models: &Path) -> Command {
 /// The directory with the `tiny` model, which is downloaded once.
 async fn models() -> Result<&'static Path> {
     static PULLED: OnceCell<PathBuf> = OnceCell::const_new();
-    let pull = async || {
-        let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("models");
-        let done = framelane(&directory)
-            .args(["models", "pull", "tiny"])
-            .output()
-            .await?;
-        ensure!(
-            done.status.success(),
-            "the speech tests need a network once, to download their model: {}",
-            String::from_utf8_lossy(&done.stderr)
-        );
-        Ok(directory)
-    };
-    Ok(PULLED.get_or_try_init(pull).await?)
+    Ok(PULLED.get_or_try_init(|| pull("tiny", "models")).await?)
+}
+
+/// A directory with the `base` model, for the long tests.
+async fn base_model() -> Result<&'static Path> {
+    static PULLED: OnceCell<PathBuf> = OnceCell::const_new();
+    Ok(PULLED
+        .get_or_try_init(|| pull("base", "base-model"))
+        .await?)
+}
+
+async fn pull(model: &str, directory: &str) -> Result<PathBuf> {
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(directory);
+    let done = framelane(&directory)
+        .args(["models", "pull", model])
+        .output()
+        .await?;
+    ensure!(
+        done.status.success(),
+        "the speech tests need a network once, to download their model: {}",
+        String::from_utf8_lossy(&done.stderr)
+    );
+    Ok(directory)
 }
 
 async fn with_model(options: NodeOptions) -> Result<NodeOptions> {

@@ -319,12 +319,7 @@ async fn doctor_accepts_the_published_face_model() -> Result<()> {
 #[ignore = "needs the `base` model: `make test-long` runs it"]
 async fn the_sample_of_the_podcast_is_captioned_as_it_is_spoken() -> Result<()> {
     let turn = shared_turn().await?;
-    let models = Path::new(env!("CARGO_TARGET_TMPDIR")).join("base-model");
-    let pulled = framelane(&models)
-        .args(["models", "pull", "base"])
-        .output()
-        .await?;
-    ensure!(pulled.status.success(), "{pulled:?}");
+    let models = super::base_model().await?;
     let mut template: serde_json::Value =
         serde_json::from_str(include_str!("../../../docs/examples/podcast-clip.json"))?;
     for name in ["headline", "show", "terms"] {
@@ -335,7 +330,7 @@ async fn the_sample_of_the_podcast_is_captioned_as_it_is_spoken() -> Result<()> 
     template["render_scale"] = json!(0.25);
     let file = turn.bench.file("podcast.json");
     std::fs::write(&file, template.to_string())?;
-    let done = framelane(&models)
+    let done = framelane(models)
         .args([
             "render",
             "--set",
