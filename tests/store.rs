@@ -29,7 +29,7 @@ macro_rules! contract {
         }
         mod external {
             $(#[tokio::test]
-            #[ignore = "needs an S3 server: see docs/operations/storage.md"]
+            #[ignore = "needs an S3 server: see docs/internals/testing.md"]
             async fn $clause() {
                 let (bench, root, prefix) = super::bench::Bench::external();
                 super::$module::$clause(&bench).await;
