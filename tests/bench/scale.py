@@ -93,18 +93,28 @@ def started(command: list[str], variables: dict[str, str]) -> Iterator[Callable[
 
 
 @contextmanager
-def cluster(binary: Path, media: Path, parallel_audio: bool) -> Iterator[Server]:
-    """An S3 server, a server that does not render, and two render nodes with one core each."""
-    with ExitStack() as stack:
-        home = stack.enter_context(tempfile.TemporaryDirectory())
-        s3 = stack.enter_context(started([str(binary.with_name("s3")), f"{home}/s3"], {}))()
-        with socket.create_server(("127.0.0.1", 0)) as unused:
-            address = f"127.0.0.1:{unused.getsockname()[1]}"
-        common = {
+def bucket(binary: Path) -> Iterator[dict[str, str]]:
+    """Starts the S3 server in the directory of `binary`. Yields the variables that make it a server's store."""
+    with tempfile.TemporaryDirectory() as home, started([str(binary.with_name("s3")), f"{home}/s3"], {}) as wait:
+        s3 = wait()
+        yield {
             "AWS_ACCESS_KEY_ID": s3["id"],
             "AWS_SECRET_ACCESS_KEY": s3["secret"],
             "FRAMELANE__STORAGE__URL": "s3://media",
             "FRAMELANE__STORAGE__ENDPOINT": s3["endpoint"],
+        }
+
+
+@contextmanager
+def cluster(binary: Path, media: Path, parallel_audio: bool) -> Iterator[Server]:
+    """An S3 server, a server that does not render, and two render nodes with one core each."""
+    with ExitStack() as stack:
+        home = stack.enter_context(tempfile.TemporaryDirectory())
+        store = stack.enter_context(bucket(binary))
+        with socket.create_server(("127.0.0.1", 0)) as unused:
+            address = f"127.0.0.1:{unused.getsockname()[1]}"
+        common = {
+            **store,
             "FRAMELANE__CLUSTER__SECRET": "benchmark secret",
             "FRAMELANE__CLUSTER__PEERS": json.dumps([address]),
             "FRAMELANE__MEDIA__ALLOW_PRIVATE_NETWORKS": "true",
