@@ -7,9 +7,12 @@ SHELL := /bin/bash
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's wrapper is for test builds: it turns debug assertions on and MIR optimisations off.
 CARGO_RELEASE := RUSTC_WORKSPACE_WRAPPER= cargo
-RELEASE := $(CARGO_RELEASE) build --release --locked --workspace --bin framelane
+# `make bench PROFILE=dist` and `make chaos PROFILE=dist` run what is published.
+PROFILE := release
+deb stack-test: PROFILE := dist
+RELEASE = $(CARGO_RELEASE) build --profile $(PROFILE) --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
-BIN := $(TARGET)/release
+BIN = $(TARGET)/$(PROFILE)
 # The release whose Rust API must keep compiling, and from which the nightly tests upgrade.
 LAST_RELEASE ?= 112265b7eb9aa6d67e1fafff5c1a44e441e24ba5
 
@@ -42,10 +45,10 @@ speech: ## also build the speech engine, framelane-speech, and install what voic
 	@.ci/setup speech
 	$(RELEASE) --bin framelane-speech
 
-deb: ## build a Debian package in target/debian
+deb: ## build a Debian package in target/debian (PROFILE=release: reuse the less optimised build of `make demo`)
 	@.ci/setup deb
 	$(RELEASE) --bin framelane-speech
-	@.ci/deb
+	@PROFILE=$(PROFILE) .ci/deb
 
 stack-test: deb ## as root, test the package under systemd, with nginx, Caddy, Prometheus and n8n (FORMER=earlier .deb, ONLY=test_n8n)
 	@.ci/setup stack
@@ -119,10 +122,11 @@ long-tests: $(CONSOLE_TOOLS)
 	$(TEST) --test main -- speech::portraits speech::engine --ignored
 	@echo "make test-long: ok"
 
-lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, links, stale mutants and unreachable tests
+lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, Cargo profiles, links, stale mutants and unreachable tests
 	cargo fmt --all --check
 	.ci/layers
 	.ci/sizes
+	.ci/profiles
 	.ci/links
 	.ci/mutants --check
 	.ci/quick --check
@@ -202,7 +206,7 @@ golden-diff: setup-test ## render the previous version of changed goldens (NAMES
 
 bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, cache, copy, cuts, denoise, everyday, exports, graphics, host, jobs, late, layout, phones, play, points, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
-	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY)),--bin s3)
+	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY))$(FORMER),--bin s3)
 ifeq ($(ONLY),play)
 	@$(MAKE) --no-print-directory $(CONSOLE_TOOLS)
 	@BENCH=1 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test

@@ -114,9 +114,9 @@ jobs:
         run: |
           binary=$(make former)
           echo "FORMER=$binary" >>"$GITHUB_ENV"
-      - run: make acceptance CLAIMS=growth FORMER="$FORMER"
+      - run: make acceptance CLAIMS=growth PROFILE=dist FORMER="$FORMER"
       - if: ${{ !cancelled() && steps.former.outcome == 'success' }}
-        run: make chaos LINE=upgrade FORMER="$FORMER" SEED=${{ github.run_number }}
+        run: make chaos LINE=upgrade PROFILE=dist FORMER="$FORMER" SEED=${{ github.run_number }}
       - if: always()
         uses: actions/upload-artifact@v4
         with:

@@ -20,9 +20,9 @@ compile)
     command -v npm >/dev/null || packages npm
     install -d /usr/local/share/framelane/fonts
     .ci/fonts /usr/local/share/framelane/fonts
-    FRAMELANE_REQUIRE_CONSOLE=1 cargo build --release --locked --workspace --bin framelane --bin framelane-speech
+    FRAMELANE_REQUIRE_CONSOLE=1 cargo build --profile dist --locked --workspace --bin framelane --bin framelane-speech
     install -D -m 644 -t /usr/local/share/doc/framelane LICENSE-* docs/third-party-notices.txt
-    install --strip "${CARGO_TARGET_DIR:-target}/release/framelane" "${CARGO_TARGET_DIR:-target}/release/framelane-speech" /usr/local/bin/
+    install --strip "${CARGO_TARGET_DIR:-target}/dist/framelane" "${CARGO_TARGET_DIR:-target}/dist/framelane-speech" /usr/local/bin/
     ;;
 install)
     # curl is for the image's health check. NVIDIA's Vulkan driver loads libegl1 and libxext6.
