@@ -36,6 +36,7 @@ const PROFILES: [u8; 3] = [66, 77, 100];
 /// The H.273 codes of every output that is not a copy of BT.601.
 pub(crate) const BT709: [u8; 3] = [1; 3];
 /// The code of BT.601, as SMPTE 170M.
+#[cfg(feature = "gst")]
 pub(crate) const BT601: u8 = 6;
 
 fn unsupported(reason: &str) -> MediaError {
