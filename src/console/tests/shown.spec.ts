@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { expect, test as unit } from "@playwright/test";
 import { declared } from "../play/commands/declare";
 import { withField } from "../play/commands/seeds";
+import { successorsOf } from "../play/document/matching";
 import {
   addLatency,
   audit,
@@ -66,6 +67,19 @@ unit("the thumbnail's time becomes the frame of an image, and returns with the v
   expect(JSON.parse(image)).toEqual({ output_format: "png", encoding: { at: 4 } });
   expect(JSON.parse(withField(image, ["output_format"], "mp4"))).toEqual(video);
   expect(JSON.parse(withField(image, ["output_format"], "mp3"))).toEqual({ output_format: "mp3", encoding: {} });
+});
+
+test("a scene without a name is labelled with its first text", async ({ page }) => {
+  const card = { type: "box", elements: [text("Prices")] };
+  const named = { ...scene(text("Goodbye")), name: "Outro" };
+  await open(page, { elements: [scene(text("Welcome")), scene(card), scene(), named] });
+  await expect(page.locator(".bar[data-type=scene]")).toHaveText(["scene: Welcome", "scene: Prices", "scene", "Outro"]);
+});
+
+unit("a scene keeps its identity when its first text changes", () => {
+  const before = { elements: [scene(text("Welcome"))] };
+  const after = { elements: [SHAPE, scene(text("Hello"))] };
+  expect(successorsOf(before, after).get("elements[0]")).toBe("elements[1]");
 });
 
 unit("a clip that becomes a variable loses the name of its file, but not a given one", () => {

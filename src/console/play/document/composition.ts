@@ -58,7 +58,13 @@ export function isContainer(element?: Element): boolean {
 export function labelOf(element?: Element): string {
   // An ID such as `text-2` says less than the text.
   const id = asText(element?.id).replace(/^text(-\d+)?$/, "");
-  return [element?.name, id, element?.text, element?.type].map(asText).find(Boolean) ?? "element";
+  const heading = element?.type === "scene" ? firstTextOf(element) : undefined;
+  const kind = heading ? `scene: ${heading}` : element?.type;
+  return [element?.name, id, element?.text, kind].map(asText).find(Boolean) ?? "element";
+}
+
+function firstTextOf(container: Element): string | undefined {
+  return [...elementsOf(container).values()].map(({ text }) => asText(text).trim()).find(Boolean);
 }
 
 /** `name`, or else `name` with the lowest free number. */

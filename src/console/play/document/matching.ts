@@ -5,7 +5,8 @@ import { type Composition, type Element, childrenOf, labelOf } from "./compositi
 const IDENTITIES: ((element: Element) => unknown)[] = [
   (element) => JSON.stringify(element),
   ({ id }) => id,
-  (element) => JSON.stringify([element.type, labelOf(element), element.source_url]),
+  // A scene's label can depend on its children, but its identity does not.
+  (element) => JSON.stringify([element.type, labelOf({ ...element, elements: null }), element.source_url]),
 ];
 
 function siblingPairs(before: Map<string, Element>, after: Map<string, Element>): [string, string][] {
