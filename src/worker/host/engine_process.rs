@@ -156,3 +156,25 @@ async fn bounded(pipe: Option<impl AsyncRead + Unpin>, max: u64) -> Vec<u8> {
     }
     bytes
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The node's own environment can hold credentials.
+    #[tokio::test]
+    async fn the_engine_gets_huge_pages_and_none_of_the_node_s_environment() {
+        let request = serde_json::Value::Null;
+        let output = run(Path::new("/usr/bin/env"), &request, &[], TIMEOUT).await;
+        let output = String::from_utf8(output.unwrap()).unwrap();
+        let mut variables: Vec<_> = output.lines().collect();
+        variables.sort_unstable();
+        assert_eq!(
+            variables,
+            [
+                "GLIBC_TUNABLES=glibc.malloc.hugetlb=1",
+                "ORT_DISABLE_TELEMETRY=1"
+            ]
+        );
+    }
+}
