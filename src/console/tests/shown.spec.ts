@@ -72,8 +72,14 @@ unit("the thumbnail's time becomes the frame of an image, and returns with the v
 test("a scene without a name is labelled with its first text", async ({ page }) => {
   const card = { type: "box", elements: [text("Prices")] };
   const named = { ...scene(text("Goodbye")), name: "Outro" };
-  await open(page, { elements: [scene(text("Welcome")), scene(card), scene(), named] });
-  await expect(page.locator(".bar[data-type=scene]")).toHaveText(["scene: Welcome", "scene: Prices", "scene", "Outro"]);
+  // The playground generates such IDs, as when it adds a transition.
+  const generated = [
+    { ...scene(card), id: "scene-2" },
+    { ...scene(), id: "scene-3" },
+  ];
+  await open(page, { elements: [scene(text("Welcome")), ...generated, scene(), named] });
+  const labels = ["scene: Welcome", "scene: Prices", "scene-3", "scene", "Outro"];
+  await expect(page.locator(".bar[data-type=scene]")).toHaveText(labels);
 });
 
 unit("a scene keeps its identity when its first text changes", () => {

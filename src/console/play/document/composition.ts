@@ -56,9 +56,9 @@ export function isContainer(element?: Element): boolean {
 }
 
 export function labelOf(element?: Element): string {
-  // An ID such as `text-2` says less than the text.
-  const id = asText(element?.id).replace(/^text(-\d+)?$/, "");
   const heading = element?.type === "scene" ? firstTextOf(element) : undefined;
+  // A generated ID, such as `text-2` or `scene-2`, says less than the text.
+  const id = asText(element?.id).replace(heading ? /^scene(-\d+)?$/ : /^text(-\d+)?$/, "");
   const kind = heading ? `scene: ${heading}` : element?.type;
   return [element?.name, id, element?.text, kind].map(asText).find(Boolean) ?? "element";
 }
