@@ -15,6 +15,7 @@ pub mod render;
 pub(crate) mod resources;
 pub(crate) mod speech;
 pub mod storage;
+mod store_time;
 pub(crate) mod voices;
 
 pub(crate) use coordinator_list::CoordinatorList;

@@ -81,7 +81,7 @@ pub fn ulid_of(key: &ObjectKey) -> Option<u128> {
 /// Where markers are.
 pub const MARKERS: &str = "markers/";
 
-/// An object that is touched to see what time it is for the store.
+/// An object that the leaders of version 0.1.4 and earlier touch once a minute.
 pub fn marker() -> ObjectKey {
     ObjectKey(format!("{MARKERS}time"))
 }

@@ -2,16 +2,17 @@
 //! yet.
 //!
 //! The store dates the last use of an object by its own clock, which may differ from this
-//! machine's. So its dates are compared with its dates alone: in every round an object of its
-//! own, the marker, is touched, and what a job uses that was not there in one round is dated
+//! machine's. So its dates are compared with its dates alone: every round takes the store's
+//! time as its mark, and what a job uses that was not there in one round is dated
 //! after that round's mark. A job that was there in the first round may need anything.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use cluster::model::{JobId, LogTime, ObjectKey};
+use cluster::model::{JobId, LogTime};
 
-use crate::store::{ObjectStore, StoreError, keys};
+use crate::roles::store_time::store_time;
+use crate::store::ObjectStore;
 
 /// A moment: by the store's clock, and by this process's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,7 +49,7 @@ impl SourceMarks {
     /// Takes the mark of a round. Call it before the jobs of that round are read.
     pub(super) async fn take(&self, store: &dyn ObjectStore) -> Mark {
         let here = Some(Instant::now());
-        match marker(store).await {
+        match store_time(store).await {
             Ok(store) => Mark { store, here },
             Err(error) => {
                 tracing::debug!(%error, "failed to read the object store's clock");
@@ -66,22 +67,6 @@ impl SourceMarks {
         self.last = Some(mark);
         self.jobs.values().copied().fold(mark, Mark::earlier)
     }
-}
-
-/// The store's current time.
-pub(super) async fn marker(store: &dyn ObjectStore) -> Result<LogTime, StoreError> {
-    let key: ObjectKey = keys::marker();
-    if store.head(&key).await?.is_none() {
-        store
-            .put(key.clone(), bytes::Bytes::from_static(b"marker"))
-            .await?;
-    }
-    store.touch(&key).await?;
-    let listed = store.list(keys::MARKERS).await?;
-    let found = listed.into_iter().find(|listed| listed.key == key);
-    found
-        .map(|listed| listed.used_at)
-        .ok_or(StoreError::NotFound(key))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use super::heartbeat::{Beat, directory_id};
 use super::takeover::{self, SILENCE};
 use crate::roles::storage;
+use crate::roles::store_time::store_time;
 use crate::settings::Settings;
 use crate::store::{ObjectStore, StoreError, keys};
 
@@ -81,6 +82,14 @@ async fn are_last_beats_from(
     let index = keys::heartbeat(cluster);
     let mut markers = store.list(keys::MARKERS).await?;
     markers.retain(|marker| marker.key.0.starts_with(&index.0));
+    // A beat that is dated in the future must not hide those of the present.
+    if !markers.is_empty()
+        && let Ok(now) = store_time(store).await
+    {
+        for marker in &mut markers {
+            marker.used_at = marker.used_at.min(now);
+        }
+    }
     // Of equal times, the index counts as the earlier.
     let Some(newest) = markers
         .iter()

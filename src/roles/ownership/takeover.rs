@@ -1,14 +1,15 @@
 //! How a restored cluster takes the object store over from the earlier ones.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::model::LogTime;
+use cluster::model::{LogTime, ObjectKey};
 use tokio::time::Instant;
 
 use super::{PERIOD, read_text};
 use crate::roles::storage;
+use crate::roles::store_time::store_time;
 use crate::settings::Settings;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 
@@ -135,7 +136,8 @@ pub(crate) async fn take_over(
         store.delete(&keys::cluster(cluster)).await?;
     }
     // The marker dates the hold, so it follows the last file that a cluster which is still running may write.
-    if !remaining_silence(store).await?.1.is_zero() {
+    let writes = LastWrites::read(store).await?;
+    if !writes.remaining_silence(store).await?.is_zero() {
         tracing::info!("waiting {SILENCE:?} for the previous cluster to stop");
         tokio::time::sleep(SILENCE).await;
     }
@@ -152,8 +154,8 @@ pub(super) async fn is_written_within(
     store: &dyn ObjectStore,
     limit: Duration,
 ) -> Result<bool, StoreError> {
-    let (before, wait) = remaining_silence(store).await?;
-    let wait = wait.min(limit);
+    let before = LastWrites::read(store).await?;
+    let wait = before.remaining_silence(store).await?.min(limit);
     if !wait.is_zero() {
         let seconds = wait.as_secs_f64().ceil();
         tracing::info!("the object store was in use just now: watching it for {seconds} s");
@@ -161,57 +163,63 @@ pub(super) async fn is_written_within(
     let deadline = Instant::now() + wait;
     while Instant::now() < deadline {
         tokio::time::sleep(POLL).await;
-        if LastWrites::read(store).await? != before {
+        if LastWrites::read(store).await?.has_changed_since(&before) {
             return Ok(true);
         }
     }
     Ok(false)
 }
 
-/// When leaders last wrote, by the store's clock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct LastWrites {
-    heartbeat: Option<LogTime>,
-    clock_marker: Option<LogTime>,
-}
+/// The dates of the objects that leaders write regularly: heartbeats and the clock marker.
+#[derive(Debug)]
+struct LastWrites(BTreeMap<ObjectKey, LogTime>);
 
 impl LastWrites {
     async fn read(store: &dyn ObjectStore) -> Result<Self, StoreError> {
         let markers = store.list(keys::MARKERS).await?;
-        let newest = |prefix: &str| {
-            let matching = markers.iter().filter(|it| it.key.0.starts_with(prefix));
-            matching.map(|marker| marker.used_at).max()
-        };
-        Ok(Self {
-            heartbeat: newest(keys::HEARTBEATS),
-            clock_marker: newest(&keys::marker().0),
-        })
+        let dates = markers
+            .into_iter()
+            .map(|marker| (marker.key, marker.used_at))
+            .filter(|(key, _)| key.0.starts_with(keys::HEARTBEATS) || *key == keys::marker());
+        Ok(Self(dates.collect()))
     }
-}
 
-async fn remaining_silence(store: &dyn ObjectStore) -> Result<(LastWrites, Duration), StoreError> {
-    let writes = LastWrites::read(store).await?;
-    let Some(last) = writes.heartbeat.max(writes.clock_marker) else {
-        return Ok((writes, Duration::ZERO));
-    };
-    let age = |time: LogTime, at: LogTime| Duration::from_millis(at.millis_since(time));
-    let silence = match writes.heartbeat {
-        Some(heartbeat) if age(heartbeat, last) <= SILENCE => SILENCE,
-        _ => SILENCE_WITHOUT_HEARTBEAT,
-    };
-    let now = store_time(store).await?.unwrap_or(last);
-    Ok((writes, silence.saturating_sub(age(last, now))))
-}
+    /// Whether any of them was written. The newest date does not tell, because it may be in the future.
+    fn has_changed_since(&self, before: &Self) -> bool {
+        self.0
+            .iter()
+            .any(|(key, date)| before.0.get(key) != Some(date))
+    }
 
-/// The store's clock; `None` if the store is full.
-async fn store_time(store: &dyn ObjectStore) -> Result<Option<LogTime>, StoreError> {
-    let key = keys::probe();
-    match store.put(key.clone(), Bytes::new()).await {
-        Err(StoreError::Full) => return Ok(None),
-        written => written?,
-    };
-    let probes = store.list(keys::START_PROBES).await?;
-    store.delete(&key).await?;
-    let own = probes.into_iter().find(|probe| probe.key == key);
-    Ok(own.map(|probe| probe.used_at))
+    /// How long a running leader could still take to write again. A date in the future counts as the present.
+    async fn remaining_silence(&self, store: &dyn ObjectStore) -> Result<Duration, StoreError> {
+        if self.0.is_empty() {
+            return Ok(Duration::ZERO);
+        }
+        let now = match store_time(store).await {
+            // Every date counts as the present.
+            Err(StoreError::Full) => LogTime(0),
+            now => now?,
+        };
+        let between = |from: LogTime, to: LogTime| Duration::from_millis(to.millis_since(from));
+        let remaining = |silence: Duration, date| silence.saturating_sub(between(date, now));
+        let beats = || {
+            let beats = self.0.iter().filter(|(key, _)| **key != keys::marker());
+            beats.map(|(_, date)| *date)
+        };
+        // A leader that writes heartbeats wrote one near its clock marker, by the same clock.
+        let is_beside_beat = |marker: &LogTime| {
+            beats().any(|beat| between(beat, *marker) <= SILENCE && (beat <= now || *marker > now))
+        };
+        let of_clock_marker = self.0.get(&keys::marker()).map(|marker| {
+            let silence = if is_beside_beat(marker) {
+                SILENCE
+            } else {
+                SILENCE_WITHOUT_HEARTBEAT
+            };
+            remaining(silence, *marker)
+        });
+        let of_beats = beats().map(|beat| remaining(SILENCE, beat));
+        Ok(of_beats.chain(of_clock_marker).max().unwrap_or_default())
+    }
 }

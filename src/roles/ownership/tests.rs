@@ -1,6 +1,7 @@
 //! Markers, takeovers and the fence, against a directory.
 
 mod copies;
+mod future_dates;
 mod missing;
 
 use std::time::SystemTime;

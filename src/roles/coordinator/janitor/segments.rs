@@ -8,7 +8,7 @@ use cluster::model::{JobId, LogTime};
 
 use super::before;
 use super::erasure::delete_late_entries;
-use crate::roles::coordinator::source_marks::marker;
+use crate::roles::store_time::store_time;
 use crate::settings::Settings;
 use crate::store::sweep::Sweep;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys, segment_cache};
@@ -63,8 +63,8 @@ impl Segments {
         let evicted = self.sweep.each("evict", jobs, evict).await;
         self.failed
             .retain(|job, _| !evicted.contains_key(job) && state.jobs.contains_key(job));
-        // A full disk may not take the marker; eviction by size must work then.
-        let used_since = marker(store)
+        // A full disk may not tell its time; eviction by size must work then.
+        let used_since = store_time(store)
             .await
             .map_or(LogTime(0), |now| before(now, self.max_age));
         let objects = store.list(keys::SEGMENTS).await?;

@@ -7,7 +7,7 @@ use super::super::heartbeat::Beat;
 use super::*;
 
 /// A server whose hold has ended, and a copy of its data directory named `copy`.
-async fn production(directory: &tempfile::TempDir) -> Server {
+pub(super) async fn production(directory: &tempfile::TempDir) -> Server {
     Server::open(directory, "data").await.shutdown().await;
     let mut copy = std::process::Command::new("cp");
     assert!(
@@ -34,7 +34,7 @@ fn age_heartbeat(directory: &tempfile::TempDir) {
 }
 
 /// Starts `server`, and repeats `write` meanwhile.
-async fn claim_beside(server: &Server, write: impl AsyncFn()) -> anyhow::Result<()> {
+pub(super) async fn claim_beside(server: &Server, write: impl AsyncFn()) -> anyhow::Result<()> {
     let writes = async {
         loop {
             tokio::time::sleep(Duration::from_millis(100)).await;
