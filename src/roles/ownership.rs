@@ -83,7 +83,7 @@ enum Standing {
     Unconfirmed,
     /// No cluster has a marker.
     Unmarked,
-    /// No cluster has a marker, and the state's files are not there either. It has the message for the operator.
+    /// No cluster has a marker, and neither the state's files nor its heartbeats are there. It has the message for the operator.
     Missing(String),
     /// The store is another cluster's, for this reason.
     Lost(String),
@@ -179,7 +179,7 @@ impl Ownership {
                  restore FILE --replace` with its newest backup"
             )
         } else if let Some(presence) = presence
-            && presence.lacks_files(store).await?
+            && presence.lacks_files(store, cluster).await?
         {
             return Ok(Standing::Missing(presence::reason(place)));
         } else {

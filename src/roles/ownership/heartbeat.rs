@@ -3,6 +3,7 @@
 //! Beats are numbered, and rotate over a ring of keys. Every writer continues from the newest, so two reads show whether
 //! anyone else has written: that of the last known beat, and that of the key after it.
 
+use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
@@ -58,8 +59,28 @@ impl Beat {
                 return Ok(current);
             }
         }
+        let beats = Self::read_all(store, cluster).await?;
+        Ok(beats.into_iter().max_by_key(|beat| beat.sequence))
+    }
+
+    /// Whether `store` has a beat from before the cluster's marker was last seen in it. A leader sees the marker before
+    /// each beat, so that is any beat with a successor. A single one may have been on its way when a mount vanished.
+    pub(super) async fn vouches_for(
+        store: &dyn ObjectStore,
+        cluster: &str,
+    ) -> Result<bool, StoreError> {
+        let beats = Self::read_all(store, cluster).await?;
+        let sequences: BTreeSet<u64> = beats.iter().map(|beat| beat.sequence).collect();
+        Ok(beats
+            .iter()
+            .any(|beat| sequences.contains(&beat.next_sequence())))
+    }
+
+    async fn read_all(store: &dyn ObjectStore, cluster: &str) -> Result<Vec<Self>, StoreError> {
+        let read =
+            |sequence: u64| async move { Self::read(store, &keys::beat(cluster, sequence)).await };
         let beats = try_join_all((0..keys::ROTATED_KEYS).map(read)).await?;
-        Ok(beats.into_iter().flatten().max_by_key(|beat| beat.sequence))
+        Ok(beats.into_iter().flatten().collect())
     }
 
     pub(super) fn next_sequence(&self) -> u64 {

@@ -8,6 +8,7 @@ use cluster::model::{AssetKind, LogTime, ObjectKey};
 use futures::future::try_join_all;
 use ulid::Ulid;
 
+use super::heartbeat::Beat;
 use crate::roles::{ClusterLog, storage};
 use crate::settings::Settings;
 use crate::store::{ObjectStore, StoreError, keys};
@@ -46,20 +47,26 @@ impl Presence {
         self.publish(false);
     }
 
-    /// Whether `store`, which has no marker, also lacks the state's files.
-    pub(super) async fn lacks_files(&self, store: &dyn ObjectStore) -> Result<bool, StoreError> {
+    /// Whether `store`, which has no marker, also lacks the state's files and the heartbeats of `cluster`. A bucket's
+    /// expiry rule leaves only those.
+    pub(super) async fn lacks_files(
+        &self,
+        store: &dyn ObjectStore,
+        cluster: &str,
+    ) -> Result<bool, StoreError> {
         let state = self.log.state();
         let mut files = sample(&state, LogTime(self.marked_at.load(Ordering::Relaxed)));
         if files.is_empty() {
             files = sample(&state, ANY_TIME);
         }
-        let is_missing = if files.is_empty() {
+        let lacks_sample = if files.is_empty() {
             // The last record may have expired during the outage.
             self.is_missing()
         } else {
             let heads: Vec<_> = files.iter().map(|key| store.head(key)).collect();
             try_join_all(heads).await?.iter().all(Option::is_none)
         };
+        let is_missing = lacks_sample && !Beat::vouches_for(store, cluster).await?;
         self.publish(is_missing);
         Ok(is_missing)
     }

@@ -93,3 +93,32 @@ async fn a_store_without_markers_is_accepted_with_one_file_or_an_empty_state() {
         server.shutdown().await;
     }
 }
+
+#[tokio::test]
+async fn heartbeats_vouch_for_a_store_whose_other_files_have_expired() {
+    // A single beat may have been written to an empty mount point.
+    for (beats, is_accepted) in [(1, false), (2, true), (20, true)] {
+        let directory = tempfile::tempdir().unwrap();
+        let store = store(&directory);
+        let server = Server::open(&directory, "data").await;
+        server.claim().await.unwrap();
+        submit(&server, JobId(1)).await;
+        for _ in 0..beats {
+            server.round().await;
+        }
+        let marker = keys::cluster(server.id());
+        store.delete_prefix(keys::JOBS).await.unwrap();
+        store.delete(&marker).await.unwrap();
+        server.round().await;
+        let fenced = server.ownership.fenced();
+        let written = fenced.put(key("jobs/new"), "".into()).await;
+        assert_eq!(written.is_ok(), is_accepted, "{beats}");
+        assert_eq!(store.head(&marker).await.unwrap().is_some(), is_accepted);
+        server.shutdown().await;
+
+        store.delete(&marker).await.unwrap();
+        let restarted = Server::open(&directory, "data").await;
+        assert_eq!(restarted.claim().await.is_ok(), is_accepted, "{beats}");
+        restarted.shutdown().await;
+    }
+}
