@@ -134,6 +134,35 @@ mod tests {
         assert_eq!(store.children("top/").await.unwrap(), ["new"]);
     }
 
+    #[tokio::test]
+    async fn the_incoming_directory_is_created_again_only_beside_a_marker() {
+        for is_marked in [true, false] {
+            let root = tempfile::tempdir().unwrap();
+            let store = LocalStore::open(root.path()).unwrap();
+            let marker = if is_marked {
+                "markers/cluster-A"
+            } else {
+                "markers/time"
+            };
+            store.put(key(marker), "x".into()).await.unwrap();
+            let incoming = root.path().join(".incoming");
+            for write in 0..3 {
+                let _ = fs::remove_dir(&incoming);
+                let new = key(&format!("top/{write}"));
+                let result = match write {
+                    0 => store.put(new, "x".into()).await.map(drop),
+                    1 => store.put_if_absent(new, "x".into()).await.map(drop),
+                    _ => store.copy(&key(marker), &new).await,
+                };
+                match result {
+                    Ok(()) => assert!(is_marked),
+                    Err(error) => assert!(!is_marked && error.is_outage(), "{error}"),
+                }
+                assert_eq!(incoming.try_exists().unwrap(), is_marked);
+            }
+        }
+    }
+
     #[test]
     fn a_write_that_loses_its_directory_creates_it_again() {
         let root = tempfile::tempdir().unwrap();

@@ -15,7 +15,7 @@ use super::directories::is_gone;
 use super::{CHUNK, LocalStore, Shared, fine_if_missing};
 use crate::landing::{Landed, Landing};
 use crate::sha256::Sha256;
-use crate::{StoreError, from_io};
+use crate::{Outage, StoreError, from_io, keys};
 
 /// Where files are written, below the root. No key begins with a dot.
 pub(super) const INCOMING: &str = ".incoming";
@@ -61,7 +61,30 @@ impl LocalStore {
 
 impl Shared {
     pub(super) fn landing(&self) -> Result<Landing, StoreError> {
-        Landing::within(&self.incoming)
+        match Landing::within(&self.incoming) {
+            Err(StoreError::Io(error)) if is_gone(&error) => {
+                self.restore_incoming()?;
+                Landing::within(&self.incoming)
+            }
+            landing => landing,
+        }
+    }
+
+    /// Creates the directory for files being written again, which a cleanup of empty directories removes. Without a
+    /// cluster's marker the root may be an empty mount point, in which nothing must be stored.
+    fn restore_incoming(&self) -> Result<(), StoreError> {
+        let markers = fs::read_dir(self.root.join(keys::MARKERS));
+        let is_marked = markers.into_iter().flatten().flatten().any(|entry| {
+            let key = format!("{}{}", keys::MARKERS, entry.file_name().display());
+            key.starts_with(keys::CLUSTERS)
+        });
+        if !is_marked {
+            return Err(Outage::Missing.into());
+        }
+        match fs::create_dir(&self.incoming) {
+            Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(from_io(error)),
+            _ => Ok(()),
+        }
     }
 
     /// Makes what came the object at `path`, durably.
@@ -145,7 +168,9 @@ impl Shared {
                 self.place(path, || fs::rename(name.path(), path))
                     .map_err(from_io)
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(StoreError::Io(error)),
+            Err(error) if is_gone(&error) && !source.try_exists().unwrap_or(false) => {
+                Err(StoreError::Io(error))
+            }
             Err(_) => self.copy_in(source, path).map(|_| ()),
         }
     }
