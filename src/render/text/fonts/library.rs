@@ -143,7 +143,9 @@ impl Library {
     /// When `index` cannot be written.
     pub fn save(&self, index: &Path) -> std::io::Result<()> {
         let written = index.with_extension(format!("{}.new", std::process::id()));
-        fs::write(&written, serde_json::to_vec(self)?)?;
+        fs::write(&written, serde_json::to_vec(self)?).inspect_err(|_| {
+            let _ = fs::remove_file(&written);
+        })?;
         fs::rename(written, index)
     }
 
