@@ -211,7 +211,10 @@ impl Coordinator {
             link,
             promise.clone(),
         ));
-        let mut tasks = vec![tokio::spawn(upkeep::run(proposer))];
+        let mut tasks = vec![
+            tokio::spawn(clock_jump::watch_lag(Arc::clone(&proposer), directory)),
+            tokio::spawn(upkeep::run(proposer)),
+        ];
         if let Some(others) = &options.others {
             others.service.set(Side::Member(Arc::clone(&group)));
             let link = Arc::clone(&others.link);
@@ -267,7 +270,7 @@ impl Coordinator {
         self.inner.group.proposer.times()
     }
 
-    /// The wall clock that was not believed at this start, if it was not.
+    /// The wall clock that was not believed at this start, or that log time has fallen behind since.
     pub fn clock_note(&self) -> Option<ClockNote> {
         self.inner.group.proposer.clocks.note()
     }

@@ -1,4 +1,4 @@
-//! The wall clock of a machine may be wrong: a server that runs takes no notice of a switch,
+//! The wall clock of a machine may be wrong: a server that runs only notes a switch,
 //! and one that starts with a wrong clock fails nothing and lets nothing expire.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -118,7 +118,16 @@ async fn switched(
             renders += 1;
         }
         kept.ensure(&api).await.context(by)?;
-        ensure!(notes(&api).await?.is_empty(), "{by}: `/readyz` has notes");
+        // It looks like a paused VM, which the server notes within a second.
+        let is_ahead = by.starts_with('+') && by != "+0";
+        let until = Instant::now() + Duration::from_secs(10);
+        while notes(&api).await?.is_empty() == is_ahead {
+            ensure!(
+                Instant::now() < until,
+                "{by}: `/readyz` has the wrong notes"
+            );
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
     node.kill().await?;
     node.start_again().await?;

@@ -48,7 +48,7 @@ impl MachineClock for SystemClock {
     }
 }
 
-/// A wall clock that was not believed at a start.
+/// A wall clock that was not believed at a start, or that log time has fallen behind since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClockNote {
     /// What the wall clock said.
@@ -63,6 +63,13 @@ impl std::fmt::Display for ClockNote {
             self.wall.millis_since(self.now) / 1000,
             self.now.millis_since(self.wall) / 1000,
         );
+        if (1..=MAX_ABSENCE.as_secs()).contains(&ahead) {
+            return write!(
+                f,
+                "the wall clock is {ahead} s ahead of cluster time, as after a paused VM: if it is correct, restart \
+                 the server, which then skips this time without expiring files"
+            );
+        }
         let (seconds, side) = if ahead > 0 {
             (ahead, "ahead of")
         } else {
@@ -171,6 +178,8 @@ pub(crate) struct Clocks {
     /// What the leader's clocks showed last, while another process leads.
     followed: Mutex<Option<Followed>>,
     note: Mutex<Option<ClockNote>>,
+    /// The wall clock that the only voter's log time has fallen behind since its start.
+    lag: Mutex<Option<ClockNote>>,
 }
 
 /// A reading of the leader's clocks, and the boot clock's at that time.
@@ -196,6 +205,7 @@ impl Clocks {
             leading: Mutex::new(None),
             followed: Mutex::new(None),
             note: Mutex::new(None),
+            lag: Mutex::new(None),
         }
     }
 
@@ -301,9 +311,23 @@ impl Clocks {
         self.machine.wall()
     }
 
-    /// The wall clock that was not believed at this start, if it was not.
+    /// Compares log time `now` with the wall clock, and returns whether it lags. `None`: that has not changed, or the
+    /// wall clock was not believed at the start.
+    pub(super) fn measure_lag(&self, now: LogTime) -> Option<bool> {
+        if lock(&self.note).is_some() {
+            return None;
+        }
+        let wall = self.machine.wall();
+        let mut lag = lock(&self.lag);
+        let did_lag = lag.is_some();
+        *lag = (wall.millis_since(now) > millis(AGREEMENT)).then_some(ClockNote { wall, now });
+        Some(lag.is_some()).filter(|lags| *lags != did_lag)
+    }
+
+    /// The wall clock that log time does not follow, if there is one.
     pub(super) fn note(&self) -> Option<ClockNote> {
-        *lock(&self.note)
+        let lag = *lock(&self.lag);
+        lock(&self.note).or(lag)
     }
 }
 

@@ -4,9 +4,12 @@
 use std::fs;
 use std::io;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
 use super::clock::WallClock;
+use super::{Leadership, Proposer};
 use crate::model::LogTime;
 use crate::raft::write_durably;
 
@@ -14,6 +17,45 @@ use crate::raft::write_durably;
 const JUMP: &str = "clock-jump-v1";
 /// An empty file: log time has continued without the wall clock, so it may lag.
 const DOUBTED: &str = "clock-doubted";
+
+/// The interval of [`watch_lag`].
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// Warns when the only voter's log time falls behind its wall clock, and has the next start record the correction. The
+/// boot clock stops while a VM is paused.
+pub(super) async fn watch_lag(proposer: Arc<Proposer>, directory: PathBuf) {
+    let doubted = directory.join(DOUBTED);
+    let mut is_recorded = true;
+    let mut lags = false;
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        if *proposer.leadership().borrow() == Leadership::Other {
+            continue;
+        }
+        // Larger clusters follow their voters' wall clocks.
+        let now = if proposer.member.is_only_voter() {
+            proposer.times().0
+        } else {
+            proposer.clocks.wall()
+        };
+        if let Some(changed) = proposer.clocks.measure_lag(now) {
+            lags = changed;
+            is_recorded = false;
+            if let Some(note) = proposer.clocks.note() {
+                tracing::warn!("{note}");
+            }
+        }
+        if !is_recorded {
+            // An empty file needs no space, and a failure is retried.
+            let recorded = if lags {
+                write_durably(&doubted, b"")
+            } else {
+                fs::remove_file(&doubted)
+            };
+            is_recorded = recorded.is_ok() || !lags;
+        }
+    }
+}
 
 /// Records a start in `directory` at which log time moved over `skipped`. A full disk must not prevent a start.
 pub(super) fn record(directory: &Path, start: WallClock, skipped: &Range<LogTime>) {

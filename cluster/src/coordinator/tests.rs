@@ -240,6 +240,40 @@ async fn an_accepted_wall_clock_stays_accepted_until_log_time_agrees_with_it() {
 }
 
 #[tokio::test]
+async fn the_lag_of_a_paused_machine_is_noted_and_skipped_at_the_next_start() {
+    const DAY: u64 = 86_400_000;
+    let directory = tempfile::tempdir().unwrap();
+    let machine = Arc::new(Machine::default());
+    let open = async || {
+        let options = Options {
+            clock: Arc::clone(&machine) as Arc<dyn MachineClock>,
+            ..options(directory.path())
+        };
+        Coordinator::open(options).await.unwrap()
+    };
+    let doubted = directory.path().join("raft/clock-doubted");
+    machine.wall.store(DAY, Ordering::Relaxed);
+    let coordinator = open().await;
+    // A wall clock that is wrong for a while leaves no trace.
+    for (day, lags) in [(5, true), (1, false), (30, true)] {
+        machine.wall.store(day * DAY, Ordering::Relaxed);
+        until(|| doubted.try_exists().unwrap() == lags).await;
+        assert_eq!(coordinator.clock_note().is_some(), lags);
+    }
+    let note = coordinator.clock_note().unwrap().to_string();
+    assert!(note.contains("2505600 s ahead of cluster time"), "{note}");
+    coordinator.propose(Command::ExpireUploads).await.unwrap();
+    assert_eq!(coordinator.state().now, LogTime(DAY));
+    coordinator.shutdown().await;
+
+    let restarted = open().await;
+    let jump = Coordinator::last_clock_jump(directory.path());
+    assert_eq!(jump, Some(LogTime(DAY)..LogTime(30 * DAY)));
+    assert_eq!(restarted.clock_note(), None);
+    restarted.shutdown().await;
+}
+
+#[tokio::test]
 async fn entries_stay_behind_a_snapshot_until_the_disk_is_full() {
     let directory = tempfile::tempdir().unwrap();
     let coordinator = Coordinator::open(options(directory.path())).await.unwrap();
