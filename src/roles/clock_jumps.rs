@@ -27,8 +27,15 @@ impl ClockJumps {
     pub(crate) async fn publish(
         store: &dyn ObjectStore,
         own: Option<Range<LogTime>>,
-    ) -> Result<Self, StoreError> {
-        let stored = Self::read(store).await?;
+    ) -> anyhow::Result<Self> {
+        let stored = match Self::read(store).await {
+            Err(StoreError::Damaged(key)) => anyhow::bail!(
+                "`{key}` is damaged. It lists the time that clock corrections have skipped, without which files \
+                 could expire early. Restore it from a copy of the store. If there is none, add the skipped time to \
+                 the retention settings, and delete it"
+            ),
+            stored => stored?,
+        };
         let jumps = stored.with(own);
         if jumps != stored {
             let json = serde_json::json!(jumps).to_string();
@@ -57,10 +64,17 @@ impl ClockJumps {
         Self(merged)
     }
 
-    /// The log time before `now` that contains `retention` of counted time.
+    /// Those that are over. Log time can be within a jump again after a restore.
+    pub(crate) fn ended_by(&self, now: LogTime) -> Self {
+        let ended = self.0.iter().filter(|jump| jump.end <= now);
+        Self(ended.cloned().collect())
+    }
+
+    /// The log time before `now` that contains `retention` of counted time. Nothing older is before its
+    /// [`Self::expiry`].
     pub(crate) fn extend(&self, retention: Duration, now: LogTime) -> Duration {
         let mut extended = retention;
-        for jump in self.0.iter().rev().filter(|jump| jump.end <= now) {
+        for jump in self.0.iter().rev().filter(|jump| jump.start <= now) {
             if between(jump.end, now) < extended {
                 extended = extended.saturating_add(between(jump.start, jump.end));
             }
@@ -117,5 +131,37 @@ mod tests {
             }
         }
         assert_eq!(jumps.extend(Duration::MAX, LogTime(300)), Duration::MAX);
+
+        // Also while log time is within a jump.
+        for created in (0..300).map(LogTime) {
+            for time in (0..jumps.expiry(created, retention).0).map(LogTime) {
+                assert!(
+                    between(created, time) < jumps.extend(retention, time),
+                    "{created} {time}"
+                );
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn a_damaged_list_stays_and_names_its_remedy() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        for damaged in ["", "[{"] {
+            store
+                .put(keys::clock_jumps(), damaged.into())
+                .await
+                .unwrap();
+            let own = Some(LogTime(1)..LogTime(2));
+            let error = ClockJumps::publish(&store, own)
+                .await
+                .unwrap_err()
+                .to_string();
+            assert!(
+                error.contains("markers/clock-jumps-v1") && error.contains("Restore it"),
+                "{error}"
+            );
+            assert_eq!(store.get(&keys::clock_jumps()).await.unwrap(), damaged);
+        }
     }
 }

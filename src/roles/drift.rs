@@ -114,14 +114,16 @@ impl Drift {
         let Comparison {
             retention, jumps, ..
         } = &*self.lock();
+        let ended = jumps.ended_by(now);
         Retention {
-            jobs: jumps.extend(retention.jobs, now),
-            attempt_files: jumps.extend(retention.attempt_files, now),
-            artifacts: jumps.extend(retention.artifacts, now),
+            jobs: ended.extend(retention.jobs, now),
+            attempt_files: ended.extend(retention.attempt_files, now),
+            artifacts: ended.extend(retention.artifacts, now),
+            // Clients were told `retained_until`, which counts every jump.
             assets: jumps.extend(retention.assets, now),
-            failed_assets: jumps.extend(retention.failed_assets, now),
-            webhook_log: jumps.extend(retention.webhook_log, now),
-            orphans: jumps.extend(retention.orphans, now),
+            failed_assets: ended.extend(retention.failed_assets, now),
+            webhook_log: ended.extend(retention.webhook_log, now),
+            orphans: ended.extend(retention.orphans, now),
         }
     }
 
