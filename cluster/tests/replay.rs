@@ -16,7 +16,7 @@ use cluster::State;
 use cluster::codec;
 use cluster::command::{Command, Stamped};
 use cluster::model::{Day, JobId, Level, LogIndex, WorkspaceStatus};
-use cluster::state::Deletion;
+use cluster::state::{Deletion, Wait};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -143,6 +143,11 @@ fn write(path: &PathBuf, level: Level) {
             let mut batches = state.library.batches.values();
             is_typical = batches.any(|batch| batch.skips(batch.new.rows - 1) && batch.next_row > 0);
         }
+        if level == Level::FAULTS {
+            let waits = [Wait::Loss, Wait::Node, Wait::Store, Wait::Origin];
+            let wanted = Some(waits[kept.len() % waits.len()]);
+            is_typical = state.jobs.values().any(|job| state.wait_of(job) == wanted);
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -167,7 +172,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain(8..=18).map(Level) {
+    for level in (0..=5).chain(8..=19).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

@@ -116,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(18);
+    pub const NEWEST: Self = Self(19);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -135,6 +135,9 @@ impl Level {
 
     /// The first level at which a batch can skip invalid rows. An older leader would fail the batch at such a row.
     pub const INVALID_ROWS: Self = Self(18);
+
+    /// The first level at which only a render's own faults use up its attempts, and every loss of a node counts.
+    pub const FAULTS: Self = Self(19);
 
     /// The level, if this build supports it.
     ///

@@ -8,6 +8,8 @@ mod access;
 mod asset;
 mod cost;
 pub mod disk_space;
+#[doc(hidden)]
+pub mod fault;
 pub mod file_kind;
 mod frames;
 mod ids;

@@ -56,8 +56,7 @@ pub enum ReleaseCause {
     HandedBack,
     /// Its lease ran out. Its epoch stays acceptable until a new grant.
     Expired {
-        /// Whether it counts against the task: it had begun, and nothing else ran on the
-        /// node that was lost.
+        /// Whether it counts against the task, which may have been what killed its node.
         is_charged: bool,
     },
 }

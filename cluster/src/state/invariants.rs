@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::fail::{MAX_FAILURES, MAX_LOSSES};
+use super::fail::MAX_FAILURES;
+use super::losses::FATAL_LOSSES;
 use super::reopen::MAX_REOPENS;
 use super::{HISTORY_LEN, Index, Job, State, Task, TaskPhase};
 use crate::model::{
-    AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, TaskKind,
+    AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, Level, TaskKind,
     WorkspaceStatus,
 };
 
@@ -37,6 +38,13 @@ pub(super) fn check_index(state: &State) -> Result<(), Violation> {
 }
 
 pub(super) fn check_records(state: &State) -> Result<(), Violation> {
+    for id in state.setbacks.keys() {
+        require(
+            state.active.contains_key(id) && state.level >= Level::FAULTS,
+            "only unfinished jobs have setbacks, from level 19 on",
+            id,
+        )?;
+    }
     let mut epochs = BTreeSet::new();
     let mut runs = BTreeMap::new();
     for (id, job) in &state.jobs {
@@ -460,7 +468,7 @@ fn check_task(job: &Job, kind: TaskKind, task: &Task) -> Result<(), Violation> {
         id,
     )?;
     require(
-        task.failures < MAX_FAILURES && task.losses < MAX_LOSSES && task.reopens <= MAX_REOPENS,
+        task.failures < MAX_FAILURES && task.losses < FATAL_LOSSES && task.reopens <= MAX_REOPENS,
         "a task that failed, was lost or was opened again too often ended its job",
         id,
     )?;

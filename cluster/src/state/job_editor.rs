@@ -6,9 +6,10 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use super::side_effects::SideEffect;
-use super::{AttemptEnd, Job, JobEvent, Journal, State};
+use super::{AttemptEnd, Job, JobEvent, Journal, Setbacks, State};
 use crate::model::{
-    Artifact, Attempt, JobError, JobId, JobStatus, Label, Level, LogIndex, LogTime, TaskRef,
+    Artifact, Attempt, Epoch, JobError, JobId, JobStatus, Label, Level, LogIndex, LogTime, RanTime,
+    TaskRef,
 };
 
 /// Longest code, message and path of a job's error that are kept, in bytes: a finished job
@@ -21,7 +22,10 @@ const PATH_LEN: usize = 64;
 pub(super) struct JobEditor<'a> {
     pub(super) index: LogIndex,
     pub(super) now: LogTime,
+    pub(super) ran: RanTime,
     pub(super) level: Level,
+    pub(super) next_epoch: Epoch,
+    setbacks: &'a mut OrdMap<JobId, Setbacks>,
     active: &'a mut OrdMap<JobId, ()>,
     side_effects: &'a mut Vec<SideEffect>,
     journal: &'a mut Journal,
@@ -34,7 +38,10 @@ impl State {
         let editor = JobEditor {
             index: self.applied,
             now: self.now,
+            ran: self.ran,
             level: self.level,
+            next_epoch: self.next_epoch,
+            setbacks: &mut self.setbacks,
             active: &mut self.active,
             side_effects: &mut self.side_effects,
             journal: &mut self.journal,
@@ -46,6 +53,15 @@ impl State {
 }
 
 impl JobEditor<'_> {
+    /// The setbacks of `job`, which has one now. Only from level 19 on.
+    pub(super) fn setbacks(&mut self, job: JobId) -> &mut Setbacks {
+        self.setbacks.entry(job).or_default()
+    }
+
+    pub(super) fn existing_setbacks(&mut self, job: JobId) -> Option<&mut Setbacks> {
+        self.setbacks.get_mut(&job)
+    }
+
     pub(super) fn log(&mut self, event: JobEvent) {
         self.journal.push(self.index, self.now, event);
     }
@@ -127,6 +143,7 @@ impl JobEditor<'_> {
         job.assets = Vec::new();
         job.waits_on = Vec::new();
         job.accepted = OrdMap::new();
+        self.setbacks.remove(&job.id);
         self.enter(job, status);
     }
 }

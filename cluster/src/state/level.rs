@@ -23,6 +23,7 @@
 //! | 16 | workspace statuses, quota overrides and erasure; the scope, expiry and last use of keys |
 //! | 17 | an output's key may name its subtitle file |
 //! | 18 | a batch skips the rows that inherit the nil render |
+//! | 19 | setbacks: waits for origins, free faults of nodes, one change of fingerprint; restarts count as losses, with backoff and probation |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

@@ -22,6 +22,7 @@ mod job_editor;
 mod journal;
 mod keys;
 mod level;
+mod losses;
 mod node;
 mod plan;
 mod priority;
@@ -33,6 +34,7 @@ mod replan;
 mod report;
 mod retention;
 mod round;
+mod setbacks;
 mod side_effects;
 mod speech;
 mod stages;
@@ -67,8 +69,12 @@ pub use fail::{MAX_FAILURES, MAX_LOSSES};
 pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::MAX_WORKSPACE_KEYS;
+#[doc(hidden)]
+pub use losses::suspects;
 pub use projects::Library;
 pub use queues::Queues;
+#[doc(hidden)]
+pub use setbacks::{Setbacks, Wait};
 pub use stages::JobStage;
 pub use stored_bytes::ARRIVED_KEPT_MILLIS;
 pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
@@ -164,6 +170,9 @@ pub struct State {
     /// Workspace statuses, quota overrides, and the restrictions and last use of keys. Snapshots append it from level 16 on.
     #[serde(skip)]
     pub(crate) tenants: Tenants,
+    /// The setbacks of unfinished jobs. Snapshots append it from level 19 on.
+    #[serde(skip)]
+    pub(crate) setbacks: OrdMap<JobId, Setbacks>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,

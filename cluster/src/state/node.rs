@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::job::task_mut;
-use super::{AttemptEnd, State, fail};
+use super::losses::suspects;
+use super::{AttemptEnd, State, losses};
 use crate::command::{Outcome, Rejection};
 use crate::model::{
     Attempt, AttemptOutcome, Boot, Incarnation, JobId, Level, NodeId, NodeInfo, NodeState,
@@ -76,9 +77,8 @@ impl State {
     /// Ends everything that `node` held before its current incarnation. The process that
     /// held it is gone, so nothing lingers.
     ///
-    /// A restart of the process is no evidence against its tasks (a worker that dies is
-    /// reported by its node), so no attempt is counted. At level 0 the first open segment of
-    /// each job was, and every other task.
+    /// From level 19 on the [`suspects`] count as losses. At level 0 the first open segment of
+    /// each job did, and every other task; in between, nothing.
     fn release_former(&mut self, node: NodeId, current: Incarnation) {
         let is_former = |attempt: &Attempt| attempt.node == node && attempt.incarnation != current;
         let affected: Vec<(JobId, TaskKind)> = self
@@ -90,6 +90,12 @@ impl State {
                     .map(|(kind, _)| (job.id, *kind))
             })
             .collect();
+        let held = affected.iter().flat_map(|(id, kind)| {
+            let live = &self.jobs[id].tasks[kind].live;
+            let former = live.iter().filter(|attempt| is_former(attempt));
+            former.map(|attempt| (*kind, attempt.run, attempt.epoch))
+        });
+        let suspects = suspects(held);
         let mut blamed: Option<JobId> = None;
         for (id, kind) in affected {
             let Some((job, mut editor)) = self.open_job(id) else {
@@ -117,8 +123,9 @@ impl State {
                     &attempt,
                     AttemptEnd::NodeRestarted,
                 );
-                if is_blamed {
-                    fail::count_loss(job, &mut editor, kind, attempt);
+                let is_suspect = editor.level >= Level::FAULTS && suspects.contains(&attempt.epoch);
+                if is_blamed || is_suspect {
+                    losses::count(job, &mut editor, kind, attempt);
                 } else if let Some(task) = task_mut(&mut job.tasks, kind) {
                     task.record(attempt, editor.now, AttemptOutcome::Lost);
                 }

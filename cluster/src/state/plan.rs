@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use super::job::task_mut;
+use super::job_editor::JobEditor;
 use super::reopen::MAX_REOPENS;
-use super::{Job, PlanState, Tally, Task, TaskPhase};
+use super::{Job, PlanState, Tally, Task, TaskPhase, losses};
 use crate::model::{
     Fingerprint, Generation, Level, NodeId, ObjectRef, PlanFacts, RanTime, TaskKind,
 };
@@ -56,9 +57,21 @@ pub(super) fn abandon(
     true
 }
 
+/// Has the job prepared again with all its attempts, from level 6 on. Failures under one fingerprint are no evidence
+/// about another.
+pub(super) fn start_over(job: &mut Job, editor: &mut JobEditor<'_>) {
+    losses::withdraw(job, editor);
+    withdraw(job, editor.level);
+    if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
+        prepare.failures = 0;
+        prepare.losses = 0;
+    }
+    editor.touch(job);
+}
+
 /// Drops the plan with all that was made from it: the job is prepared anew. From level 6 on the next
 /// plan has a later generation, so that what was decided about this one is known as outdated.
-pub(super) fn withdraw(job: &mut Job, level: Level) {
+fn withdraw(job: &mut Job, level: Level) {
     if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
         prepare.phase = TaskPhase::Open;
     }

@@ -1,7 +1,7 @@
 //! Attempts that end without a report: a lease ran out, or was handed back.
 
 use super::job::task_mut;
-use super::{AttemptEnd, State, TaskPhase, fail};
+use super::{AttemptEnd, State, TaskPhase, losses};
 use crate::command::{Release, ReleaseCause};
 use crate::model::AttemptOutcome;
 
@@ -36,7 +36,7 @@ impl State {
                 // Cut off is not dead: its report is welcome until another node has the task.
                 task.lingering = Some(attempt.clone());
                 if is_charged {
-                    fail::count_loss(job, &mut editor, kind, attempt);
+                    losses::count(job, &mut editor, kind, attempt);
                 } else {
                     task.record(attempt, editor.now, AttemptOutcome::Lost);
                 }

@@ -25,12 +25,7 @@ impl State {
             };
         }
         if editor.level > Level(5) {
-            plan::withdraw(job, editor.level);
-            if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
-                prepare.failures = 0;
-                prepare.losses = 0;
-            }
-            editor.touch(job);
+            plan::start_over(job, &mut editor);
             return Outcome::Accepted;
         }
         let kinds: Vec<TaskKind> = job.tasks.keys().copied().collect();

@@ -41,11 +41,7 @@ impl State {
             let end = match &report.result {
                 Err(failure) => AttemptEnd::Failed(failure.clone()),
                 Ok(_) if !fits => AttemptEnd::Failed(misfit(job, kind)),
-                Ok(
-                    TaskOutput::Segment { from_cache, .. }
-                    | TaskOutput::Audio { from_cache, .. }
-                    | TaskOutput::Auxiliary { from_cache, .. },
-                ) if *from_cache => AttemptEnd::Cached,
+                Ok(output) if is_cached(output) => AttemptEnd::Cached,
                 Ok(_) => AttemptEnd::Done(editor.now.millis_since(start_of(job, kind, attempt))),
             };
             editor.log_attempt(report.task, job.label(kind), attempt, end);
@@ -69,24 +65,26 @@ impl State {
                     }
                     _ => None,
                 };
+                super::losses::survive(job, editor, (kind, epoch), is_cached(&output));
                 super::complete::accept(job, editor, kind, epoch, output, fingerprint);
                 if let Some((workspace, amounts)) = usage {
                     self.add_to_counters(&workspace, epoch, &amounts);
                 }
             }
             Err(failure) => {
-                super::fail::count_failure(
-                    job,
-                    editor,
-                    kind,
-                    epoch,
-                    failure,
-                    retry_at,
-                    fingerprint,
-                );
+                super::fail::count_failure(job, editor, kind, epoch, failure, retry_at, &nodes);
             }
         }
         Ok(())
+    }
+}
+
+fn is_cached(output: &TaskOutput) -> bool {
+    match output {
+        TaskOutput::Segment { from_cache, .. }
+        | TaskOutput::Audio { from_cache, .. }
+        | TaskOutput::Auxiliary { from_cache, .. } => *from_cache,
+        _ => false,
     }
 }
 

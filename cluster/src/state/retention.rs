@@ -33,6 +33,7 @@ impl State {
             Self::note_place(&mut self.touched, &job);
         }
         self.active.remove(&id);
+        self.setbacks.remove(&id);
         self.deletions.purged.remove(&id);
         self.erased.remove(&id);
         self.library.origins.remove(&id);

@@ -11,6 +11,7 @@ mod indexing;
 mod leasing;
 mod levels;
 mod rendering;
+mod setbacks;
 mod stages;
 mod submitting;
 mod workspaces;

@@ -460,6 +460,15 @@ impl Step {
         let (task, epoch, generation) = self.attempt(state);
         let result = if is_done {
             Ok(self.output(state.level, task))
+        } else if state.level >= Level::FAULTS && self.spoil % 6 > 3 {
+            Err(Failure {
+                code: Failure::ORIGIN.to_owned(),
+                message: "elsewhere".to_owned(),
+                path: [Failure::DEVICE, Failure::FINGERPRINT, Failure::STORE]
+                    .get(usize::from(self.pick[3] % 4))
+                    .map(ToString::to_string),
+                permanent: false,
+            })
         } else {
             Err(Failure {
                 code: "invalid_source".to_owned(),

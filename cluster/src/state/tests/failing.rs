@@ -119,9 +119,10 @@ fn nodes_that_render_a_job_already_make_its_next_plan() {
 }
 
 #[test]
-fn the_third_loss_of_a_task_ends_the_job() {
+fn at_level_18_the_third_loss_of_a_task_ends_the_job() {
     let kind = TaskKind::Audio;
     let mut world = World::planned();
+    world.state.level = Level(18);
     for _ in 0..3 {
         assert_eq!(world.job().status, JobStatus::Processing);
         let granted = world.grant(kind).unwrap();

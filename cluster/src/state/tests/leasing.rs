@@ -341,9 +341,10 @@ fn a_lease_that_ran_out_counts_only_where_its_release_says_so() {
 }
 
 #[test]
-fn a_new_incarnation_ends_what_the_old_one_held_and_counts_for_nothing() {
+fn a_new_incarnation_ends_what_the_old_one_held_and_at_level_18_counts_for_nothing() {
     let kind = TaskKind::Segment(0);
     let mut world = World::planned();
+    world.state.level = Level(18);
     for incarnation in 2..12 {
         let granted = world
             .try_grant(Grant {

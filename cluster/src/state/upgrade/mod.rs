@@ -40,8 +40,10 @@ const WITH_STAGES: u8 = 8;
 const WITH_COUNTED: u8 = 9;
 /// Encoding version of level 15: the same, followed by [`State::erased`].
 const WITH_ERASED: u8 = 10;
-/// Encoding version from level 16 on: the same, followed by [`State::tenants`].
+/// Encoding version of levels 16 to 18: the same, followed by [`State::tenants`].
 const WITH_TENANTS: u8 = 11;
+/// Encoding version from level 19 on: the same, followed by the jobs' setbacks.
+const WITH_SETBACKS: u8 = 12;
 
 /// Encodes a state for a snapshot.
 ///
@@ -113,7 +115,11 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             if level < Level::WORKSPACES {
                 return codec::encode_version_into(&with_erased, WITH_ERASED, writer);
             }
-            codec::encode_version_into(&(with_erased, &state.tenants), WITH_TENANTS, writer)
+            let with_tenants = (with_erased, &state.tenants);
+            if level < Level::FAULTS {
+                return codec::encode_version_into(&with_tenants, WITH_TENANTS, writer);
+            }
+            codec::encode_version_into(&(with_tenants, &state.setbacks), WITH_SETBACKS, writer)
         }
     }
 }
@@ -193,6 +199,15 @@ pub(crate) fn decode_from(
                         counted,
                         erased,
                         tenants,
+                        ..with_stages(earlier)
+                    },
+                ),
+                WITH_SETBACKS => codec::decode_payload_from(reader, length).map(
+                    |((((earlier, counted), erased), tenants), setbacks)| State {
+                        counted,
+                        erased,
+                        tenants,
+                        setbacks,
                         ..with_stages(earlier)
                     },
                 ),

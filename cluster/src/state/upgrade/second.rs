@@ -134,6 +134,7 @@ impl From<Second> for State {
             journal: Journal::default(),
             acts: crate::state::Acts::default(),
             tenants: Tenants::default(),
+            setbacks: OrdMap::new(),
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),

@@ -1,0 +1,109 @@
+//! Whose fault a failed attempt is. The state, the scheduler and the API all ask here.
+
+use std::time::Duration;
+
+use super::{Failure, TaskKind};
+
+/// The longest that a job waits for the origins of its sources, in all.
+pub const MAX_ORIGIN_WAIT: Duration = Duration::from_secs(600);
+
+/// Whose fault a failure is. Only a render's own always uses up one of its attempts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fault {
+    /// The render's, as far as anyone can tell.
+    Render,
+    /// That of an earlier result or an optimisation. The work is repeated without it.
+    Input,
+    /// The node's: its disk or its GPU.
+    Node,
+    /// Perhaps that of all nodes with the render's fingerprint.
+    Fingerprint,
+    /// The object store does not work.
+    Store,
+    /// There is no space for a render's files.
+    Space,
+    /// The origin of a source is overloaded or down.
+    Origin,
+}
+
+impl Failure {
+    /// The `path` of a failure because fetched sources are gone.
+    #[doc(hidden)]
+    pub const SOURCES: &str = "sources";
+
+    /// The `path` with which the leader asks for a plan on another fingerprint.
+    #[doc(hidden)]
+    pub const FINGERPRINT: &str = "fingerprint";
+
+    /// The `code` with which the leader asks for a wait for an origin. It keeps its `path`, the source's field.
+    #[doc(hidden)]
+    pub const ORIGIN: &str = "source_unavailable";
+
+    /// Whose fault it is, if a task of this `kind` has met it.
+    #[doc(hidden)]
+    pub fn fault(&self, kind: TaskKind) -> Fault {
+        let is_download = matches!(kind, TaskKind::Fetch | TaskKind::Ingest);
+        match self.path.as_deref() {
+            _ if self.permanent => Fault::Render,
+            Some(Self::STORE) => Fault::Store,
+            // A source may fit on no disk, so a download does not wait for space.
+            Some(Self::NO_SPACE) if !kind.is_transfer() => Fault::Space,
+            Some(Self::DEVICE) => Fault::Node,
+            Some(Self::FINGERPRINT) => Fault::Fingerprint,
+            Some(Self::PLAN | Self::STAGES | Self::SHORTCUT | Self::SOURCES) => Fault::Input,
+            Some(path) if path.starts_with("inputs[") => Fault::Input,
+            _ if self.code == Self::ORIGIN && is_download => Fault::Origin,
+            // A delivery has this code for its destination too.
+            _ if self.code == "storage_unavailable" && (is_download || !kind.is_transfer()) => {
+                Fault::Node
+            }
+            _ => Fault::Render,
+        }
+    }
+
+    /// Whether a lack of memory may have caused it. Workers that the kernel kills leave only a message.
+    #[doc(hidden)]
+    pub fn is_of_memory(&self) -> bool {
+        self.code == "limit_exceeded"
+            || self.message.contains("render.worker_memory")
+            || self.message.ends_with("signal 9")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_has_one_fault() {
+        use TaskKind::{Deliver, Fetch, Ingest, Join};
+        let element = Some("elements[0].source_url");
+        let storage = "storage_unavailable";
+        for (code, path, kind, fault) in [
+            ("engine_error", None, Join, Fault::Render),
+            ("source_unreachable", element, Fetch, Fault::Render),
+            (Failure::ORIGIN, element, Fetch, Fault::Origin),
+            (Failure::ORIGIN, None, Ingest, Fault::Origin),
+            (Failure::ORIGIN, None, Join, Fault::Render),
+            ("engine_error", Some(Failure::DEVICE), Join, Fault::Node),
+            (storage, None, Join, Fault::Node),
+            (storage, element, Fetch, Fault::Node),
+            (storage, Some(Failure::NO_SPACE), Ingest, Fault::Node),
+            (storage, Some(Failure::NO_SPACE), Join, Fault::Space),
+            (storage, Some(Failure::STORE), Deliver, Fault::Store),
+            (storage, None, Deliver, Fault::Render),
+            (storage, Some(Failure::SOURCES), Join, Fault::Input),
+            ("engine_error", Some("inputs[1,4]"), Join, Fault::Input),
+        ] {
+            let mut failure = Failure {
+                code: code.to_owned(),
+                message: String::new(),
+                path: path.map(str::to_owned),
+                permanent: false,
+            };
+            assert_eq!(failure.fault(kind), fault, "{failure:?} {kind:?}");
+            failure.permanent = true;
+            assert_eq!(failure.fault(kind), Fault::Render, "{failure:?}");
+        }
+    }
+}
