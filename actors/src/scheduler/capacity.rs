@@ -104,10 +104,13 @@ impl SchedulerCore {
     }
 
     /// The nodes that may be given work, each with its free slots less the runs that it does not
-    /// know of yet.
+    /// know of yet. The one that has waited longest for a grant comes first and wins ties, so that a slow node does
+    /// not get every render of an idle cluster.
     pub(super) fn free_slots(&self, state: &State, now: Instant) -> Vec<FreeSlots> {
         let is_shared = fair::is_shared(state);
-        let polling = self.takers(state, now).map(|(facts, info)| {
+        let mut takers: Vec<_> = self.takers(state, now).collect();
+        takers.sort_unstable_by_key(|(facts, info)| (facts.last_turn, info.id));
+        let polling = takers.into_iter().map(|(facts, info)| {
             let unknown = |is_transfer| self.unknown_runs(info.id, is_transfer);
             // Given away before its run's outputs are reported, a slot would go to others
             // between any two tasks of a short render.

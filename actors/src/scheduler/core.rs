@@ -58,6 +58,8 @@ pub(super) struct SchedulerCore {
     asked_back: BTreeMap<RunNumber, Instant>,
     /// Which workspace was given a slot when.
     served: Served,
+    /// The grants that it has decided on.
+    turns: u64,
     /// What is known against nodes.
     pub(super) evidence: Evidence,
     pub(super) started: Instant,
@@ -98,6 +100,7 @@ impl SchedulerCore {
             wanted_back: BTreeSet::new(),
             asked_back: BTreeMap::new(),
             served: Served::default(),
+            turns: 0,
             evidence: Evidence::default(),
             started: now,
             last_turn: now,
@@ -308,6 +311,12 @@ impl SchedulerCore {
         }
         if round == Round::default() {
             return None;
+        }
+        for grant in &round.grants {
+            self.turns += 1;
+            self.nodes
+                .entry(grant.node)
+                .and_modify(|facts| facts.last_turn = self.turns);
         }
         in_flight.grants = round.grants.iter().map(|grant| grant.node).collect();
         let released = round.releases.iter();

@@ -28,6 +28,8 @@ pub(super) struct NodeFacts {
     pub(super) held: Vec<Held>,
     /// The last task that was granted for its overflow slot.
     pub(super) overflow: Option<TaskRef>,
+    /// The number of its last grant, among those of this leader.
+    pub(super) last_turn: u64,
     /// When a worker of it last rendered or could have begun to.
     pub(super) had_worker: Instant,
     /// The poll that waits, and since when.
@@ -57,6 +59,7 @@ impl NodeFacts {
             is_draining: false,
             held: Vec::new(),
             overflow: None,
+            last_turn: 0,
             had_worker: now,
             ticket: None,
             looked_at: None,

@@ -2,7 +2,7 @@
 //!
 //! Within a job: join, audio and auxiliary tasks (short, and the join needs them), then segments in runs. Which node:
 //! one that [`Failures`] admit and that has its fonts, then the one that has most of its sources, then the one with
-//! most free slots.
+//! most free slots, then the one whose turn it is.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
@@ -189,7 +189,6 @@ impl<'a> OpenJob<'a> {
                     locality.missing_bytes(self.job, node.node),
                     !is_home(self.job, node.node),
                     Reverse(node.free),
-                    node.node,
                 )
             })
             .map(|(index, _)| index)

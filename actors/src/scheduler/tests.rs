@@ -1,11 +1,13 @@
 //! Tables for the scheduler's core: a state, polls and a clock; no actor, no waiting.
 
+mod farm;
 mod gone;
 mod locality;
 mod overflow;
 mod pauses;
 mod quarantine;
 mod retries;
+mod rotation;
 mod scans;
 mod sharing;
 mod stages;

@@ -99,7 +99,7 @@ fn choose<'n>(job: &Job, kind: TaskKind, nodes: &'n mut [FreeSlots]) -> Option<&
         .filter(|(_, node)| node.transfers > 0)
         .min_by_key(|(_, node)| {
             let room = Reverse(node.transfers);
-            (failures.count(kind, node.node), room, node.node)
+            (failures.count(kind, node.node), room)
         })?;
     nodes.get_mut(best)
 }
