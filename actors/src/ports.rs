@@ -150,7 +150,7 @@ pub fn damaged_inputs(path: &str) -> Option<Vec<u32>> {
 
 /// The path of a prepare's failure that finds fetched sources gone: they are then fetched
 /// again.
-pub const LOST_SOURCES: &str = "sources";
+pub const LOST_SOURCES: &str = Failure::SOURCES;
 
 /// What the message of a failure begins with where a worker's graphics device went away.
 pub const LOST_DEVICE: &str = "GPU device was lost";

@@ -29,6 +29,10 @@ pub(super) struct FreeSlots {
     pub(super) supports_stages: bool,
     /// It has polled this leader.
     pub(super) has_polled: bool,
+    /// Its disk has lately failed a download.
+    pub(super) has_failed_download: bool,
+    /// It is for one task alone.
+    pub(super) is_reserved: bool,
 }
 
 impl FreeSlots {
@@ -39,6 +43,16 @@ impl FreeSlots {
         } else {
             self.can_render
         }
+    }
+
+    /// Whether it has the `fingerprint` that a job is bound to, if any.
+    pub(super) fn fits(&self, fingerprint: Option<Fingerprint>) -> bool {
+        fingerprint.is_none_or(|wanted| wanted == self.fingerprint)
+    }
+
+    pub(super) fn reserve(&mut self) {
+        self.free = 0;
+        self.is_reserved = true;
     }
 
     /// A run of `tasks` for a slot of this node, or a transfer without one.
@@ -134,6 +148,8 @@ impl SchedulerCore {
                 can_transfer: facts.free_transfers > 0 || is_transferring,
                 supports_stages: facts.costs.is_some(),
                 has_polled: true,
+                has_failed_download: facts.has_failed_download(now),
+                is_reserved: false,
             }
         });
         polling.chain(self.expected(state, now)).collect()
@@ -177,6 +193,8 @@ impl SchedulerCore {
                 can_transfer: true,
                 supports_stages: true,
                 has_polled: false,
+                has_failed_download: false,
+                is_reserved: false,
             })
     }
 

@@ -22,8 +22,7 @@ use super::leases::Leases;
 use super::locality::{JobFonts, Locality};
 use super::quarantine::Evidence;
 use super::seen_jobs::SeenJobs;
-use super::{calls, fair, select, spread};
-use crate::backoff;
+use super::{calls, fair, isolation, select, spread};
 use crate::config::Timings;
 use crate::inventory::Inventories;
 use crate::live::{LiveFacts, LiveNode};
@@ -34,9 +33,6 @@ use crate::served::Served;
 /// Misses after which a lease is sent once more, and after which it is released.
 const MISSES_BEFORE_RESEND: u32 = 2;
 const MISSES_BEFORE_RELEASE: u32 = 4;
-
-/// Least delay before a task that the store was full or away for is tried again.
-const STORE_DELAY: Duration = Duration::from_secs(5);
 
 /// How long after a proposal without outcome the next one waits.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(250);
@@ -246,11 +242,14 @@ impl SchedulerCore {
         };
         let mut round = Round {
             reports: self.reports(state, jitter, &mut in_flight),
-            releases: self.releases(now, &mut in_flight),
+            releases: self.releases(state.level, now, &mut in_flight),
             grants: Vec::new(),
         };
         for ((node, _), report) in in_flight.reports.iter().zip(&round.reports) {
             self.evidence.note(state, *node, report, times.now);
+            if let Some(facts) = self.nodes.get_mut(node) {
+                facts.note_transfer(report, now);
+            }
         }
         let ahead = spread::ahead(state, times, &round);
         let mut slots = self.free_slots(&ahead, now);
@@ -270,6 +269,15 @@ impl SchedulerCore {
         );
         let ran = times.ran.max(state.ran);
         round.grants = calls::select(&ahead, ran, &slots, &self.leases, &locality);
+        let isolation = isolation::isolate(
+            &ahead,
+            &self.seen,
+            ran,
+            &mut slots,
+            &locality,
+            (&self.leases, &ended),
+        );
+        round.grants.extend(isolation.grants);
         let mut served = std::mem::take(&mut self.served);
         let selection = select::select(
             &ahead,
@@ -295,6 +303,7 @@ impl SchedulerCore {
         round.grants.extend(selection.grants);
         let leases = self.leases.all();
         self.wanted_back = fair::wanted_back(&ahead, &selection.waiting, leases, &ended);
+        self.wanted_back.extend(isolation.wanted_back);
         // What waits while slots are free waits for other nodes.
         if slots.iter().any(|node| node.free > 0) {
             let mut moved =
@@ -454,24 +463,7 @@ impl SchedulerCore {
         for (&id, node) in &self.nodes {
             for report in &node.reports {
                 let mut report = report.clone();
-                if let Err(failure) = &report.result {
-                    let failures = state
-                        .jobs
-                        .get(&report.task.job)
-                        .and_then(|job| job.tasks.get(&report.task.kind))
-                        .map_or(0, |task| task.failures);
-                    let (base, cap) = (self.timings.retry_base, self.timings.retry_cap);
-                    // Not charged, so the number of failures does not slow it down.
-                    let is_of_store = failure.is_for_want_of_space() || failure.is_of_store();
-                    let base = if is_of_store {
-                        base.max(STORE_DELAY)
-                    } else {
-                        base
-                    };
-                    let delay = backoff::delay(base, cap, failures, jitter());
-                    report.retry_after_millis =
-                        u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
-                }
+                self.judge(state, &mut report, jitter);
                 in_flight.reports.push((id, (report.task, report.epoch)));
                 reports.push(report);
             }
@@ -479,7 +471,7 @@ impl SchedulerCore {
         reports
     }
 
-    fn releases(&self, now: Instant, in_flight: &mut InFlight) -> Vec<Release> {
+    fn releases(&self, level: Level, now: Instant, in_flight: &mut InFlight) -> Vec<Release> {
         let mut releases = Vec::new();
         for (&id, node) in &self.nodes {
             for &lease in &node.handed_back {
@@ -505,7 +497,7 @@ impl SchedulerCore {
                 tracing::debug!(job = %lease.0.job, task = ?lease.0.kind, epoch = %lease.1,
                     node = %facts.node, is_lost, "lease released");
                 let cause = if is_lost {
-                    let is_charged = self.begun_alone(facts.node) == Some(lease);
+                    let is_charged = self.is_suspect(facts.node, lease, level);
                     ReleaseCause::Expired { is_charged }
                 } else {
                     ReleaseCause::HandedBack
@@ -518,22 +510,6 @@ impl SchedulerCore {
             }
         }
         releases
-    }
-
-    /// Of a node that works on one run alone, the lease that it works on: the one that is charged if the node
-    /// is lost. Where several runs share a node it is not known which of them was the cause, and a run
-    /// that has not begun cannot have been.
-    fn begun_alone(&self, node: NodeId) -> Option<Lease> {
-        let mut runs = self.leases.of_node(node).map(|(_, facts)| facts.run);
-        let first = runs.next();
-        if runs.any(|run| Some(run) != first) {
-            return None;
-        }
-        let begun = self
-            .leases
-            .of_node(node)
-            .filter(|(_, facts)| facts.units > 0);
-        begun.last().map(|(lease, _)| lease)
     }
 
     /// The task after `ended` in its run is worked on from now on.

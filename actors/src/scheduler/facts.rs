@@ -1,13 +1,17 @@
 //! What the scheduler remembers of nodes and leases between rounds. All of it comes from
 //! polls and from its own grants, and is lost without harm with the leader.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use cluster::command::{AttemptCost, Granted, Rejection, Report};
+use cluster::model::fault::Fault;
 use cluster::model::{Epoch, Incarnation, NodeId, RunNumber, TaskRef};
 
 use crate::config::Timings;
 use crate::poll::Held;
+
+/// How long downloads prefer other nodes to one whose disk has failed one.
+const DISK_DOUBT: Duration = Duration::from_secs(60);
 
 /// One poll that waits for its answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +34,8 @@ pub(super) struct NodeFacts {
     pub(super) overflow: Option<TaskRef>,
     /// The number of its last grant, among those of this leader.
     pub(super) last_turn: u64,
+    /// When its disk last failed a download.
+    failed_download: Option<Instant>,
     /// When a worker of it last rendered or could have begun to.
     pub(super) had_worker: Instant,
     /// The poll that waits, and since when.
@@ -60,6 +66,7 @@ impl NodeFacts {
             held: Vec::new(),
             overflow: None,
             last_turn: 0,
+            failed_download: None,
             had_worker: now,
             ticket: None,
             looked_at: None,
@@ -69,6 +76,22 @@ impl NodeFacts {
             to_send: Vec::new(),
             confirmed: Vec::new(),
         }
+    }
+
+    /// Takes in a report of this node.
+    pub(super) fn note_transfer(&mut self, report: &Report, now: Instant) {
+        let kind = report.task.kind;
+        if let Err(failure) = &report.result
+            && kind.is_transfer()
+            && failure.fault(kind) == Fault::Node
+        {
+            self.failed_download = Some(now);
+        }
+    }
+
+    pub(super) fn has_failed_download(&self, now: Instant) -> bool {
+        self.failed_download
+            .is_some_and(|at| now.saturating_duration_since(at) < DISK_DOUBT)
     }
 
     /// Whether it has a worker that renders, or one that is being started.

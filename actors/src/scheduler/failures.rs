@@ -8,11 +8,11 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use cluster::model::{AttemptOutcome, Failure, Fingerprint, LogTime, NodeId, RanTime, TaskKind};
-use cluster::state::{Job, MAX_FAILURES, MAX_LOSSES, Task};
+use cluster::model::fault::Fault;
+use cluster::model::{AttemptOutcome, Failure, LogTime, NodeId, RanTime, TaskKind};
+use cluster::state::{Job, MAX_FAILURES};
 
 use super::capacity::FreeSlots;
-use crate::ports::{LOST_SOURCES, damaged_inputs};
 
 /// Failures of a job's tasks on one node after which the job avoids that node.
 const TOO_MANY: u32 = 3;
@@ -36,6 +36,8 @@ struct OfTask {
     /// It waits for a node that has not failed it: it has not waited for long, or one more failure ends
     /// the job.
     may_wait: bool,
+    /// An attempt has failed, rather than been lost.
+    has_reported: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -64,17 +66,18 @@ impl Failures {
                 if is_ended_well || !is_current {
                     continue;
                 }
-                let is_charged = is_charged(task, outcome);
+                let is_charged =
+                    matches!(outcome, AttemptOutcome::Failed(failure) if is_of_node(failure, kind));
                 let waited = ran.millis_since(task.not_before);
                 let of_task = failures.of_tasks.entry(kind).or_default();
-                of_task.may_wait = waited < PATIENCE_MILLIS || is_last_try(task);
+                of_task.may_wait = waited < PATIENCE_MILLIS || task.failures + 1 >= MAX_FAILURES;
+                of_task.has_reported |= matches!(outcome, AttemptOutcome::Failed(_));
                 let count = of_task.nodes.entry(attempt.node).or_default();
                 count.all += 1;
                 count.charged += u32::from(is_charged);
                 let is_recent = now.millis_since(*at) < WINDOW_MILLIS;
-                let is_failure = matches!(outcome, AttemptOutcome::Failed(_)) && is_charged;
                 // Where transfers fail it was rather the server elsewhere.
-                if is_failure && is_recent && !kind.is_transfer() {
+                if is_charged && is_recent && !kind.is_transfer() {
                     *failures.of_nodes.entry(attempt.node).or_default() += 1;
                 }
             }
@@ -85,6 +88,13 @@ impl Failures {
     /// Whether the task has ever failed or been lost.
     pub(super) fn has_any(&self, kind: TaskKind) -> bool {
         self.of_tasks.contains_key(&kind)
+    }
+
+    /// Whether a node has reported a failure of the task.
+    pub(super) fn has_reported(&self, kind: TaskKind) -> bool {
+        self.of_tasks
+            .get(&kind)
+            .is_some_and(|task| task.has_reported)
     }
 
     /// How often the task failed or was lost on a node.
@@ -98,12 +108,12 @@ impl Failures {
     }
 
     /// Whether the task may go to `node` now: none of `nodes`, which take work, is a better one that it
-    /// waits for. `fingerprint`: what it is bound to.
+    /// waits for. Only those count that it `suits`.
     pub(super) fn admit(
         &self,
         kind: TaskKind,
         node: NodeId,
-        fingerprint: Option<Fingerprint>,
+        suits: impl Fn(&FreeSlots) -> bool,
         nodes: &[FreeSlots],
     ) -> bool {
         let is_avoided = self.is_avoided(node);
@@ -121,7 +131,7 @@ impl Failures {
         !nodes.iter().any(|other| {
             let seen = self.find(kind, other.node);
             other.can_do(kind)
-                && fingerprint.is_none_or(|wanted| wanted == other.fingerprint)
+                && suits(other)
                 // One that has no space or no store fails the task again and again, uncharged.
                 && seen.all - seen.charged < TOO_MANY
                 && is_better(other.node)
@@ -140,31 +150,7 @@ impl Failures {
     }
 }
 
-/// Whether the job ends if the task fails, or is lost with its node, once more.
-fn is_last_try(task: &Task) -> bool {
-    task.failures + 1 >= MAX_FAILURES || task.losses + 1 >= MAX_LOSSES
-}
-
-/// Whether an attempt that did not end well says something about its node. Of lost ones only those
-/// that were charged to their task: the others had not begun, or the node was started anew.
-fn is_charged(task: &Task, outcome: &AttemptOutcome) -> bool {
-    match outcome {
-        AttemptOutcome::Failed(failure) => is_of_node(failure),
-        AttemptOutcome::Lost => task.losses > 0,
-        AttemptOutcome::Done | AttemptOutcome::Released => false,
-    }
-}
-
-/// Whether another node might not have met this failure: it is neither the store's, which was full or
-/// away, nor for files that are missing there.
-pub(super) fn is_of_node(failure: &Failure) -> bool {
-    let is_of_inputs = failure
-        .path
-        .as_deref()
-        .is_some_and(|path| path == LOST_SOURCES || damaged_inputs(path).is_some());
-    !is_of_inputs
-        && !failure.is_for_want_of_space()
-        && !failure.is_of_store()
-        && !failure.is_of_plan()
-        && !failure.asks_for_restart()
+/// Whether another node might not have met this failure.
+pub(super) fn is_of_node(failure: &Failure, kind: TaskKind) -> bool {
+    matches!(failure.fault(kind), Fault::Render | Fault::Node)
 }

@@ -9,6 +9,7 @@ use cluster::state::Job;
 use super::capacity::FreeSlots;
 use super::core::SchedulerCore;
 use super::facts::Lease;
+use super::failures::Failures;
 use crate::inventory::Inventories;
 
 /// Queued renders per workspace whose fonts are read ahead.
@@ -70,6 +71,28 @@ impl<'a> Locality<'a> {
             })
     }
 
+    /// The test whether a node, busy or not, can do a task of a job with this `fingerprint`.
+    pub(super) fn suits<'b>(
+        &'b self,
+        job: &'b Job,
+        kind: TaskKind,
+        fingerprint: Option<Fingerprint>,
+        failures: &Failures,
+        slots: &[FreeSlots],
+    ) -> impl Fn(&FreeSlots) -> bool + use<'a, 'b> {
+        let fingerprint = fingerprint.filter(|_| job.is_bound(kind));
+        // The node that prepares a job decides its fingerprint, and so its fonts. After a failure, any node will do.
+        let best =
+            (kind == TaskKind::Prepare && fingerprint.is_none() && !failures.has_reported(kind))
+                .then(|| self.best_for_fonts(job, slots))
+                .flatten();
+        move |node| {
+            node.fits(fingerprint)
+                && best.as_ref().is_none_or(|best| best.contains(&node.node))
+                && self.is_capable(job, kind, node)
+        }
+    }
+
     /// The concurrent requests that `node` sends to a service. `None`: its build does not announce that.
     pub(super) fn concurrency(&self, node: NodeId, service: &str) -> Option<u32> {
         Some(self.inventories.of(node).services.get(service)?.concurrency)
@@ -96,11 +119,7 @@ impl<'a> Locality<'a> {
 
     /// The nodes, busy or not, that lack the fewest of the job's fonts; none while its fonts are unknown. `None`: all
     /// nodes have the same fonts.
-    pub(super) fn best_for_fonts(
-        &self,
-        job: &Job,
-        slots: &[FreeSlots],
-    ) -> Option<BTreeSet<NodeId>> {
+    fn best_for_fonts(&self, job: &Job, slots: &[FreeSlots]) -> Option<BTreeSet<NodeId>> {
         self.inventories.font_reader()?;
         let Some(Some(families)) = self.fonts.get(&job.id) else {
             return Some(BTreeSet::new());

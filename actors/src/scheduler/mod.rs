@@ -13,6 +13,8 @@ mod facts;
 mod failures;
 mod fair;
 mod gone;
+mod isolation;
+mod judge;
 mod leases;
 mod load;
 mod locality;

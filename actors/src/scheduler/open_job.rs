@@ -5,14 +5,16 @@
 //! most free slots, then the one whose turn it is.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use cluster::State;
 use cluster::command::Grant;
-use cluster::model::{Fingerprint, LogTime, NodeId, RanTime, TaskKind};
+use cluster::model::{Fingerprint, NodeId, RanTime, TaskKind};
 use cluster::state::Job;
 
 use super::capacity::FreeSlots;
 use super::failures::Failures;
+use super::isolation::Pace;
 use super::load::Loads;
 use super::locality::Locality;
 use super::seen_jobs::SeenTasks;
@@ -36,12 +38,19 @@ pub(super) struct OpenJob<'a> {
 
 impl<'a> OpenJob<'a> {
     /// `tasks` are those of `job`, looked at.
-    pub(super) fn new(job: &'a Job, tasks: &SeenTasks, now: LogTime, ran: RanTime) -> Self {
+    pub(super) fn new(state: &State, job: &'a Job, tasks: &SeenTasks, ran: RanTime) -> Self {
         let (mut single, mut segments) = (VecDeque::new(), VecDeque::new());
-        for kind in tasks.grantable(ran) {
+        let pace = Pace::of(state, job, tasks);
+        let alone: BTreeSet<TaskKind> = tasks
+            .failed()
+            .filter(|kind| job.tasks.get(kind).is_some_and(|task| task.runs_alone()))
+            .collect();
+        let open = tasks
+            .grantable(ran)
+            .filter(|kind| !kind.is_transfer() && pace.admits(*kind) && !alone.contains(kind));
+        for kind in open.take(if pace == Pace::Full { usize::MAX } else { 1 }) {
             match kind {
                 TaskKind::Segment(index) => segments.push_back(index),
-                _ if kind.is_transfer() => {}
                 _ => single.push_back(kind),
             }
         }
@@ -49,7 +58,7 @@ impl<'a> OpenJob<'a> {
             job,
             single,
             segments,
-            failures: Failures::of(job, tasks.failed(), now, ran),
+            failures: Failures::of(job, tasks.failed(), state.now, ran),
             fingerprint: job.fingerprint,
             single_slots: 0,
         }
@@ -113,7 +122,8 @@ impl<'a> OpenJob<'a> {
             next = self.segments.get(at).copied().filter(|&following| {
                 let kind = TaskKind::Segment(following);
                 let id = slots[node].node;
-                following == segment + 1 && self.failures.admit(kind, id, Some(fingerprint), slots)
+                let fits = |other: &FreeSlots| other.fingerprint == fingerprint;
+                following == segment + 1 && self.failures.admit(kind, id, fits, slots)
             });
         }
         Some(slots[node].grant(self.job, tasks, false))
@@ -147,40 +157,12 @@ impl<'a> OpenJob<'a> {
         slots: &[FreeSlots],
         locality: &Locality<'_>,
     ) -> Option<usize> {
-        let fingerprint = fingerprint.filter(|_| self.job.is_bound(kind));
-        // The node that prepares a job decides its fingerprint, and so its fonts. After a failure, any node will do.
-        let is_by_fonts =
-            kind == TaskKind::Prepare && fingerprint.is_none() && !self.failures.has_any(kind);
-        let with_fonts = is_by_fonts
-            .then(|| locality.best_for_fonts(self.job, slots))
-            .flatten();
-        // An auxiliary task that failed must not wait for a node that cannot run it.
-        let able: Option<Vec<_>> = kind.auxiliary_index().map(|_| {
-            slots
-                .iter()
-                .copied()
-                .filter(|node| locality.is_capable(self.job, kind, node))
-                .collect()
-        });
+        let suits = locality.suits(self.job, kind, fingerprint, &self.failures, slots);
         slots
             .iter()
             .enumerate()
             .filter(|(_, node)| node.free > 0 && !locality.is_backlogged(self.job, node.node))
-            .filter(|(_, node)| {
-                with_fonts
-                    .as_ref()
-                    .is_none_or(|best| best.contains(&node.node))
-            })
-            .filter(|(_, node)| locality.is_capable(self.job, kind, node))
-            .filter(|(_, node)| fingerprint.is_none_or(|wanted| wanted == node.fingerprint))
-            .filter(|(_, node)| {
-                self.failures.admit(
-                    kind,
-                    node.node,
-                    fingerprint,
-                    able.as_deref().unwrap_or(slots),
-                )
-            })
+            .filter(|(_, node)| suits(node) && self.failures.admit(kind, node.node, &suits, slots))
             .min_by_key(|(_, node)| {
                 (
                     self.failures.count(kind, node.node),

@@ -24,6 +24,7 @@ impl SchedulerCore {
                 .of_node(node.node)
                 .any(|((task, _), _)| !task.kind.is_transfer());
             is_rendering
+                && !node.is_reserved
                 && self
                     .nodes
                     .get(&node.node)

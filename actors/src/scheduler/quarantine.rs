@@ -119,7 +119,8 @@ impl Evidence {
         let job = state.jobs.get(&report.task.job);
         let task = job.and_then(|job| job.tasks.get(&report.task.kind));
         for (attempt, at, outcome) in task.iter().flat_map(|task| &task.history) {
-            let is_failure = matches!(outcome, AttemptOutcome::Failed(one) if is_of_node(one));
+            let is_failure =
+                matches!(outcome, AttemptOutcome::Failed(one) if is_of_node(one, report.task.kind));
             if !is_failure || attempt.node == node || attempt.generation != report.generation {
                 continue;
             }

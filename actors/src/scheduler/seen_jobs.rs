@@ -102,7 +102,8 @@ impl SeenTasks {
 
 fn has_failed(task: &Task) -> bool {
     let mut ends = task.history.iter().map(|(.., outcome)| outcome);
-    ends.any(|outcome| matches!(outcome, AttemptOutcome::Failed(_) | AttemptOutcome::Lost))
+    task.losses > 0
+        || ends.any(|outcome| matches!(outcome, AttemptOutcome::Failed(_) | AttemptOutcome::Lost))
 }
 
 #[cfg(test)]

@@ -167,7 +167,7 @@ fn open_jobs<'a>(
     let others = state.queues.ready(room.saturating_add(1)).filter_map(find);
     let mut queues: BTreeMap<&str, Queue<'_>> = BTreeMap::new();
     for job in begun.chain(others) {
-        let open = OpenJob::new(job, &seen.tasks(job), state.now, ran);
+        let open = OpenJob::new(state, job, &seen.tasks(job), ran);
         if !open.is_empty() {
             queues.entry(&job.workspace).or_default().jobs.push(open);
         }

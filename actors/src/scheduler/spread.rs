@@ -66,7 +66,7 @@ pub(super) fn steal(
     backlogged: &Backlogged,
 ) -> Vec<Moved> {
     let mut runs = runs_of(state, leases, ended);
-    runs.retain(|run| !run.waiting.is_empty());
+    runs.retain(|run| !run.waiting.is_empty() && !is_on_probation(state, run.job));
     runs.sort_by_key(|run| std::cmp::Reverse((run.waiting.len(), run.job.priority)));
     let mut failures = BTreeMap::new();
     let mut moved = Vec::new();
@@ -104,6 +104,11 @@ pub(super) fn steal(
     moved
 }
 
+fn is_on_probation(state: &State, job: &Job) -> bool {
+    let setbacks = state.setbacks(job.id);
+    setbacks.is_some_and(|setbacks| setbacks.probation_from().is_some())
+}
+
 fn failures_of(job: &Job, seen: &SeenJobs, state: &State) -> Failures {
     Failures::of(job, seen.tasks(job).failed(), state.now, state.ran)
 }
@@ -117,14 +122,11 @@ fn find_idle(
     slots: &[FreeSlots],
     meant: impl Fn(NodeId) -> bool,
 ) -> Option<usize> {
-    let fingerprint = job.fingerprint;
-    let is_idle = |node: &FreeSlots| {
-        let fits = fingerprint.is_none_or(|wanted| wanted == node.fingerprint);
-        node.free > 0 && fits && meant(node.node)
-    };
+    let fits = |node: &FreeSlots| node.fits(job.fingerprint);
+    let is_idle = |node: &FreeSlots| node.free > 0 && fits(node) && meant(node.node);
     let may_have = |node: &FreeSlots| {
         let mut kinds = tasks.iter().map(|(task, _)| task.kind);
-        kinds.all(|kind| failures.admit(kind, node.node, fingerprint, slots))
+        kinds.all(|kind| failures.admit(kind, node.node, fits, slots))
     };
     slots
         .iter()
@@ -212,7 +214,8 @@ pub(super) fn copy_straggler(
             return None;
         }
         let job = state.jobs.get(&task.job)?;
-        if job.tasks.get(&task.kind)?.live.len() != 1 {
+        let applied = job.tasks.get(&task.kind)?;
+        if applied.live.len() != 1 || applied.runs_alone() || is_on_probation(state, job) {
             return None;
         }
         // It looks at every segment of the job.

@@ -1,8 +1,10 @@
 //! Tables for the scheduler's core: a state, polls and a clock; no actor, no waiting.
 
 mod farm;
+mod faults;
 mod gone;
 mod locality;
+mod losses;
 mod overflow;
 mod pauses;
 mod quarantine;

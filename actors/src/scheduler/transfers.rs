@@ -41,7 +41,7 @@ pub(super) fn select<'a>(
             continue;
         }
         // None: it waits for a node that has not failed it.
-        let Some(node) = choose(job, kind, nodes) else {
+        let Some(node) = choose(state, job, kind, nodes) else {
             continue;
         };
         node.transfers -= 1;
@@ -89,17 +89,29 @@ fn next<'a>(open: &Open<'a>, busy: &BTreeMap<String, u32>, room: u32) -> Option<
         .map(|(load, _, workspace)| (workspace, load))
 }
 
-/// Of the nodes with room the one that failed the task least, then the one with most room.
-fn choose<'n>(job: &Job, kind: TaskKind, nodes: &'n mut [FreeSlots]) -> Option<&'n mut FreeSlots> {
-    // None waits for another node: it was rather the server that failed.
+/// Of the nodes with room the one that failed the task least, then one whose disk works, then the one with most room.
+/// A task that a node's disk has failed waits for a node that it has not tried.
+fn choose<'n>(
+    state: &State,
+    job: &Job,
+    kind: TaskKind,
+    nodes: &'n mut [FreeSlots],
+) -> Option<&'n mut FreeSlots> {
     let failures = Failures::of(job, std::iter::once(kind), LogTime(0), RanTime(0));
-    let (best, _) = nodes
+    let setbacks = state.setbacks(job.id);
+    let is_untried =
+        |node: &FreeSlots| setbacks.is_none_or(|setbacks| !setbacks.is_faulty(kind, node.node));
+    let has_untried = nodes
         .iter()
-        .enumerate()
-        .filter(|(_, node)| node.transfers > 0)
-        .min_by_key(|(_, node)| {
-            let room = Reverse(node.transfers);
-            (failures.count(kind, node.node), room)
-        })?;
-    nodes.get_mut(best)
+        .any(|node| node.can_transfer && is_untried(node));
+    nodes
+        .iter_mut()
+        .filter(|node| node.transfers > 0 && (is_untried(node) || !has_untried))
+        .min_by_key(|node| {
+            (
+                failures.count(kind, node.node),
+                node.has_failed_download,
+                Reverse(node.transfers),
+            )
+        })
 }
