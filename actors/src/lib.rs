@@ -43,6 +43,7 @@ pub mod poll;
 pub mod ports;
 mod progress;
 pub mod protocol;
+mod retry_after;
 mod root;
 mod scheduler;
 mod served;
@@ -60,6 +61,8 @@ pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
 pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE, Service};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
+#[doc(hidden)]
+pub use retry_after::RetryAfter;
 #[doc(hidden)]
 pub use slot::log::{forward as forward_worker_log, warning as worker_warning};
 pub use tree::ActorNode;

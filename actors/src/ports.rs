@@ -17,7 +17,7 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use crate::{Billing, Inventory};
+use crate::{Billing, Inventory, RetryAfter};
 
 /// The replicated coordinator, as the actors see it.
 pub trait Coordinator: Send + Sync + 'static {
@@ -128,6 +128,10 @@ pub struct Extension {
     #[doc(hidden)]
     #[serde(skip)]
     pub billing: Billing,
+    /// Where the host records that a failed download is to wait for its origin.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub retry_after: RetryAfter,
 }
 
 /// Most inputs that one failure blames: the next join blames the rest.

@@ -70,7 +70,8 @@ pub(crate) struct RenderBody {
     /// `downloading`, `speaking`, `transcribing`, `analysing`, `compositing` or `encoding` while processing; `uploading`
     /// during delivery to `destination`; otherwise null.
     pub(crate) progress_stage: Option<&'static str>,
-    /// `provider_unavailable` or `provider_rate_limited` while it waits for a speech provider that refuses calls.
+    /// The outage or fault that holds it up: `source_unavailable`, `provider_unavailable`, `provider_rate_limited`,
+    /// `storage_unavailable`, `storage_full`, `node_failed` or `node_lost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) waiting_reason: Option<String>,
     /// `transcribe` or `speak` for a task; null for a render.

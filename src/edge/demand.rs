@@ -32,9 +32,14 @@ fn of_jobs(edge: &Edge) -> usize {
     let state = edge.state();
     let ran = edge.parts.clock.ran().max(state.ran);
     let mut slots = 0;
+    let mut has_paused = false;
     let mut backlogs = BTreeMap::<&str, Backlog>::new();
     let active = state.active.keys().filter_map(|id| state.jobs.get(id));
     for job in active.filter(|job| job.waits_on.is_empty()) {
+        if state.is_paused(job) {
+            has_paused = true;
+            continue;
+        }
         if job.is_transfer() {
             slots += 1;
             continue;
@@ -63,7 +68,8 @@ fn of_jobs(edge: &Edge) -> usize {
     for backlog in backlogs.values() {
         slots += backlog.startable.min(limit.saturating_sub(backlog.started));
     }
-    slots
+    // More nodes do not end a wait for an origin, but one must retry.
+    slots.max(has_paused.into())
 }
 
 /// A job's running and runnable tasks; at least one, so that it keeps a node during a download or a retry delay.

@@ -124,7 +124,7 @@ impl Shared {
             completed_at: job.finished_at.map(rfc3339),
             progress_percent: percent(reached.fraction),
             progress_stage: stage(job),
-            waiting_reason: self.provider_outage(job).await,
+            waiting_reason: self.waiting_reason_of(job).await,
             task_type: None,
             project: origin.project.map(Into::into),
             batch: origin.batch.map(|(id, index)| BatchRefBody {

@@ -80,8 +80,13 @@ impl Offers {
 }
 
 impl Shared {
-    /// Why a provider that `job` waits for refuses calls, if one does.
-    pub(crate) async fn provider_outage(&self, job: &Job) -> Option<String> {
+    /// The outage or fault, other than its own, that holds up `job`.
+    pub(crate) async fn waiting_reason_of(&self, job: &Job) -> Option<String> {
+        if !job.status.is_terminal()
+            && let Some(wait) = self.state().wait_of(job)
+        {
+            return Some(wait.name().to_owned());
+        }
         job.open_calls().next()?;
         let outages = self.recent_offers().await.outages;
         job.open_calls().find_map(|call| {

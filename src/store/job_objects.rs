@@ -75,6 +75,7 @@ mod tests {
         check!(Marker, source_uses(job), "a");
         check!(Marker, source_use(job, digest), "");
         check!(File, fetched(job, Epoch(1)), "");
+        check!(File, fetched_so_far(job), "");
         check!(File, recording(job, digest), "");
         check!(File, attempt(job, TaskKind::Audio, Epoch(1), "mp4"), "");
         check!(File, join_prefix(job), "a");

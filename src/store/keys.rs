@@ -233,6 +233,15 @@ pub fn fetched(job: JobId, epoch: Epoch) -> ObjectKey {
     ObjectKey(format!("jobs/{job}/{}/{epoch}.json", task(TaskKind::Fetch)))
 }
 
+/// The sources that a render's fetch had stored when it began to wait for an origin, in the format of [`fetched`].
+#[doc(hidden)]
+pub fn fetched_so_far(job: JobId) -> ObjectKey {
+    ObjectKey(format!(
+        "jobs/{job}/{}/so-far-v1.json",
+        task(TaskKind::Fetch)
+    ))
+}
+
 /// The speech that was synthesised for a job's request. Every attempt finds it here.
 #[doc(hidden)]
 pub fn recording(job: JobId, request: Digest) -> ObjectKey {

@@ -1,14 +1,16 @@
 //! Errors of the layers below as the failures that clients read: API.md §4's codes, the
 //! element at fault, and whether trying again can help. The one place that decides.
 
-use actors::ports::LOST_DEVICE;
+use std::time::Duration;
+
+use actors::ports::{Assignment, LOST_DEVICE};
 use cluster::model::Failure;
 
 use crate::media::MediaError;
 use crate::plan::PlanError;
 use crate::render::RenderError;
 use crate::store::StoreError;
-use crate::store::fetch::{FetchError, is_full};
+use crate::store::fetch::{FetchError, Unfetched, is_full};
 
 /// A failure that no retry mends.
 pub fn permanent(code: &str, message: impl Into<String>, path: Option<&str>) -> Failure {
@@ -40,13 +42,57 @@ pub(super) fn of_plan(error: &PlanError) -> Failure {
 }
 
 /// A source that could not be fetched; `path` names the field that uses it.
-pub(super) fn of_fetch(error: &FetchError, path: &str) -> Failure {
+fn of_fetch(error: &FetchError, path: &str) -> Failure {
     let is_of_store = matches!(error, FetchError::StoreOutage(_));
     Failure {
         code: error.code().to_owned(),
         message: format!("failed to fetch {path}: {error}"),
         path: Some(if is_of_store { Failure::STORE } else { path }.to_owned()),
         permanent: error.is_permanent(),
+    }
+}
+
+/// A failed download, and when to retry it if its origin is overloaded or down.
+#[derive(Debug)]
+pub(super) struct FetchFailure {
+    pub(super) failure: Failure,
+    pub(super) retry_after: Option<Duration>,
+}
+
+impl FetchFailure {
+    /// `path` names the field that uses the source.
+    pub(super) fn new(unfetched: &Unfetched, path: &str) -> Self {
+        let mut failure = of_fetch(&unfetched.error, path);
+        if let Some(delay) = unfetched.retry_after {
+            failure.message += &format!("; retry after {} s", delay.as_secs_f64().ceil());
+        }
+        Self {
+            failure,
+            retry_after: unfetched.retry_after,
+        }
+    }
+
+    /// The failure of an attempt whose job waits for the origin.
+    pub(super) fn waiting(self, assignment: &Assignment) -> Failure {
+        if let Some(delay) = self.retry_after {
+            assignment.extension.retry_after.set(delay);
+        }
+        self.failure
+    }
+}
+
+impl From<Failure> for FetchFailure {
+    fn from(failure: Failure) -> Self {
+        Self {
+            failure,
+            retry_after: None,
+        }
+    }
+}
+
+impl From<FetchFailure> for Failure {
+    fn from(failed: FetchFailure) -> Self {
+        failed.failure
     }
 }
 

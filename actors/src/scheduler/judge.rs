@@ -6,7 +6,7 @@ use std::time::Duration;
 use cluster::State;
 use cluster::command::Report;
 use cluster::model::fault::Fault;
-use cluster::model::{Level, NodeId};
+use cluster::model::{Failure, Level, NodeId};
 use cluster::state::suspects;
 
 use super::core::SchedulerCore;
@@ -17,16 +17,21 @@ use crate::backoff;
 const STORE_DELAY: Duration = Duration::from_secs(5);
 
 impl SchedulerCore {
-    /// Sets the retry delay of a failure.
+    /// Sets the retry delay of a failure, and marks one that is not to count.
     pub(super) fn judge(
         &self,
         state: &State,
         report: &mut Report,
         jitter: &mut dyn FnMut() -> f64,
     ) {
-        let Err(failure) = &report.result else {
+        let Err(failure) = &mut report.result else {
             return;
         };
+        let asked = Duration::from_millis(report.retry_after_millis);
+        if !asked.is_zero() && state.level >= Level::FAULTS {
+            Failure::ORIGIN.clone_into(&mut failure.code);
+            return;
+        }
         let kind = report.task.kind;
         let job = state.jobs.get(&report.task.job);
         let task = job.and_then(|job| job.tasks.get(&kind));
@@ -37,6 +42,7 @@ impl SchedulerCore {
             _ => self.timings.retry_base,
         };
         let delay = backoff::delay(base, self.timings.retry_cap, failures, jitter());
+        let delay = delay.max(asked.min(self.timings.retry_cap));
         report.retry_after_millis = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
     }
 

@@ -25,6 +25,7 @@ struct Load {
 /// What each workspace may begin beside what it has begun.
 #[derive(Debug)]
 pub(super) struct Loads<'a> {
+    state: &'a State,
     by_workspace: BTreeMap<&'a str, Load>,
     /// Renders of one workspace that go on at once; 0: as many as there are slots for.
     renders: u32,
@@ -38,7 +39,8 @@ pub(super) struct Loads<'a> {
 impl<'a> Loads<'a> {
     pub(super) fn new(state: &'a State, capacity: Capacity, concurrent_per_workspace: u32) -> Self {
         let mut by_workspace: BTreeMap<&str, Load> = BTreeMap::new();
-        for job in state.queues.begun().filter_map(|id| state.jobs.get(&id)) {
+        let begun = state.queues.begun().filter_map(|id| state.jobs.get(&id));
+        for job in begun.filter(|job| !state.is_paused(job)) {
             let load = by_workspace.entry(&job.workspace).or_default();
             load.renders += 1;
             let is_fetched = job.plan.is_none() && job.tasks.contains_key(&TaskKind::Fetch);
@@ -53,6 +55,7 @@ impl<'a> Loads<'a> {
             }
         }
         Self {
+            state,
             by_workspace,
             renders: concurrent_per_workspace,
             unprepared: capacity.slots.saturating_add(capacity.transfers),
@@ -69,23 +72,24 @@ impl<'a> Loads<'a> {
         }
         let is_one_more = self.renders == 0 || load.renders < self.renders;
         let is_used_soon = kind != TaskKind::Fetch || load.unprepared < self.unprepared;
-        !is_new(job) || (is_one_more && is_used_soon)
+        !self.is_new(job) || (is_one_more && is_used_soon)
     }
 
     /// This task of the job begins.
     pub(super) fn add(&mut self, job: &'a Job, kind: TaskKind) {
+        let is_new = self.is_new(job);
         let load = self.by_workspace.entry(&job.workspace).or_default();
         load.undivided += u32::from(is_undivided(job, kind));
-        if is_new(job) {
+        if is_new {
             load.renders += 1;
             load.unprepared += u32::from(kind == TaskKind::Fetch);
         }
     }
-}
 
-/// Whether the job is a render that has not begun.
-fn is_new(job: &Job) -> bool {
-    !job.is_transfer() && job.status == JobStatus::Queued
+    /// Whether the job is a render that has not begun, or has given up its place to wait for an origin.
+    fn is_new(&self, job: &Job) -> bool {
+        !job.is_transfer() && (job.status == JobStatus::Queued || self.state.is_paused(job))
+    }
 }
 
 /// Whether this task of the job may hold its slot for long. To prepare a render without sources

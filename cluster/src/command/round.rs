@@ -31,7 +31,7 @@ pub struct Report {
     /// What came of it.
     pub result: Result<TaskOutput, Failure>,
     /// After a failure: the task is not granted again before this much of the cluster's
-    /// running time has passed. Set by the leader.
+    /// running time has passed. Set by the leader, except that a node sets it to wait for an origin.
     pub retry_after_millis: u64,
 }
 

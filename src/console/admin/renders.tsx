@@ -14,6 +14,8 @@ const WAITING: Record<string, string> = {
   fingerprint: "No available node has its fingerprint",
   quota: "The workspace is at its concurrency limit",
   provider: "It waits for a speech provider",
+  source_unavailable: "A source's host is overloaded or down",
+  node_lost: "It was lost with a node, and backs off or waits for a node of its own",
   no_slot: "All slots are busy",
 };
 

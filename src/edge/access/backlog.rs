@@ -6,12 +6,12 @@ use cluster::state::Job;
 
 use crate::context::Edge;
 
-/// The workspace's renders and tasks that are queued or wait for speech.
+/// The workspace's renders and tasks that are queued, or wait for speech or an origin.
 pub(super) fn backlog(edge: &Edge, state: &State, workspace: &str) -> usize {
     let started = state.queues.begun().filter_map(|id| state.jobs.get(&id));
     let waiting = started
         .filter(|job| job.workspace == workspace)
-        .filter(|job| awaits_stage(job) || will_call_provider(edge, job));
+        .filter(|job| awaits_stage(job) || will_call_provider(edge, job) || state.is_paused(job));
     state.queued_of(workspace) + waiting.count()
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use cluster::State;
 use cluster::model::{JobStatus, NodeId, NodeInfo, NodeState};
-use cluster::state::{Job, TaskPhase};
+use cluster::state::{Job, TaskPhase, Wait};
 
 use crate::ports::{NodeHealth, NodeSight};
 
@@ -37,8 +37,12 @@ pub(super) fn reason(
         .filter(|task| task.phase == TaskPhase::Open)
         .peekable();
     open.peek()?;
+    let wait = state.wait_of(job);
     if open.all(|task| task.not_before > state.ran) {
-        return Some("retry_delay");
+        return Some(match wait {
+            Some(wait @ (Wait::Origin | Wait::Loss)) => wait.name(),
+            _ => "retry_delay",
+        });
     }
     let is_live = |node: &&NodeInfo| {
         let sight = sights.get(&node.id);
@@ -63,7 +67,11 @@ pub(super) fn reason(
     if !nodes.iter().any(fits) {
         return Some("fingerprint");
     }
-    if concurrent > 0 && job.status == JobStatus::Queued && going_on(state, job) >= concurrent {
+    if wait == Some(Wait::Loss) {
+        return Some(Wait::Loss.name());
+    }
+    let is_queued = job.status == JobStatus::Queued || state.is_paused(job);
+    if concurrent > 0 && is_queued && going_on(state, job) >= concurrent {
         return Some("quota");
     }
     Some("no_slot")
@@ -75,7 +83,7 @@ fn going_on(state: &State, job: &Job) -> u32 {
         .queues
         .begun()
         .filter_map(|id| state.jobs.get(&id))
-        .filter(|other| other.workspace == job.workspace);
+        .filter(|other| other.workspace == job.workspace && !state.is_paused(other));
     u32::try_from(begun.count()).unwrap_or(u32::MAX)
 }
 

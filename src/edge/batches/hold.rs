@@ -1,6 +1,6 @@
 //! How many unfinished rows a workspace may have.
 //!
-//! A row is stalled while it waits for a provider, a model or an upload. Such rows are limited separately, so that they
+//! A row is stalled while it waits for a provider, an origin, a model or an upload. Such rows are limited separately, so that they
 //! hold up only the batches that would add more of them.
 
 use cluster::State;
@@ -66,7 +66,8 @@ impl Unfinished {
         for other in batches_of(state, &batch.new.workspace) {
             let is_own = other.new.id == batch.new.id;
             for job in other.running.iter().filter_map(|id| state.jobs.get(id)) {
-                let is_stalled = !job.waits_on.is_empty() || awaits_stage(job);
+                let is_stalled =
+                    !job.waits_on.is_empty() || awaits_stage(job) || state.is_paused(job);
                 let is_slow = is_stalled || will_call_provider(edge, job);
                 let add_to = |count: &mut Count| {
                     count.rows += 1;

@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use axum::{Extension, Json};
 use cluster::model::{JobId, JobStatus};
-use cluster::state::{Job, RenderBatch};
+use cluster::state::{Job, RenderBatch, Wait};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -221,12 +221,11 @@ impl Edge {
                 .get(&id)?
                 .batch
                 .filter(|(own, _)| *own == batch.new.id)?;
-            state
-                .jobs
-                .get(&id)
-                .filter(|job| job.open_calls().next().is_some())
+            state.jobs.get(&id).filter(|job| {
+                job.open_calls().next().is_some() || state.wait_of(job) == Some(Wait::Origin)
+            })
         });
-        self.provider_outage(calling?).await
+        self.waiting_reason_of(calling?).await
     }
 
     async fn waiting_reason(&self, batch: &RenderBatch, details: &Details) -> Option<&'static str> {

@@ -1,6 +1,7 @@
 //! An import as its client reads it.
 
 use cluster::model::{Asset, AssetStatus};
+use cluster::state::Wait;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -19,6 +20,9 @@ pub(crate) struct ImportBody {
     pub(crate) object: &'static str,
     /// `processing`, `ready` or `failed`; the last two are final.
     pub(crate) status: &'static str,
+    /// The outage or fault that holds it up, as for a render.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) waiting_reason: Option<&'static str>,
     /// Progress from 0 to 1, if known.
     #[schema(minimum = 0, maximum = 1)]
     pub(crate) progress: Option<f64>,
@@ -73,10 +77,15 @@ impl Shared {
                 .map(|progress| progress.fraction.clamp(0.0, 1.0)),
             AssetStatus::Failed => None,
         };
+        let state = self.state();
+        let wait = asset
+            .job
+            .and_then(|job| state.wait_of(state.jobs.get(&job)?));
         ImportBody {
             id: asset.id().to_string(),
             object: "import",
             status: status_name(asset.status),
+            waiting_reason: wait.map(Wait::name),
             progress,
             url: asset.new.url.clone(),
             filename: asset

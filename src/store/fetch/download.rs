@@ -4,6 +4,7 @@
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use framelane_types::{Digest, ObjectRef, SizeLimit};
@@ -24,12 +25,15 @@ use super::pace::Pace;
 use super::partial::{Partial, is_whole};
 use super::progress::Meter;
 use super::validators::Known;
-use super::{FetchLimits, ahead};
+use super::{FetchLimits, ahead, pauses, retry_after};
 use crate::{Marks, Purpose};
 
 /// A try that brings this much is not held against the server: a long download over a line
 /// that breaks now and then comes to its end.
 const WORTHWHILE: u64 = 1 << 20;
+
+/// The longest `Retry-After` that a download waits for while it holds its turn and the bytes so far.
+const LONGEST_SLEEP: Duration = Duration::from_secs(1);
 
 /// What one download needs.
 pub(super) struct Download<'a> {
@@ -109,6 +113,7 @@ impl Download<'_> {
                 Err(error) => error,
             };
             tries_left -= 1;
+            let asked = partial.retry_after.take();
             was_unavailable = matches!(error, FetchError::Unavailable(_));
             let is_slow = error.is_slowness();
             // Slow tries bring something too: only what came faster than that speaks for them.
@@ -123,12 +128,14 @@ impl Download<'_> {
             // Each costs half a minute. Where there is little to resume, or the next try was slow
             // as well, the task's next attempt comes later, and perhaps from another node.
             let is_hopeless = is_slow && (was_slow || partial.resumable() < WORTHWHILE);
-            if tries_left == 0 || !error.is_worth_retrying() || is_hopeless {
+            let is_deferred = asked.is_some_and(|asked| asked > LONGEST_SLEEP);
+            if tries_left == 0 || !error.is_worth_retrying() || is_hopeless || is_deferred {
+                pauses::note(&error, asked);
                 return Err(error);
             }
             was_slow |= is_slow;
             tracing::debug!(host = self.url.host_str(), %error, "retrying download");
-            tokio::time::sleep(pause).await;
+            tokio::time::sleep(pause.max(asked.unwrap_or_default())).await;
             pause *= 2;
         }
         Err(FetchError::Connection(
@@ -269,7 +276,10 @@ impl Download<'_> {
             }
             200..=205 | 207..=299 => partial.restart().await?,
             404 | 410 => return Err(FetchError::NotFound(status.as_u16())),
-            408 | 425 | 429 | 500..=599 => return Err(FetchError::Unavailable(status.as_u16())),
+            408 | 425 | 429 | 500..=599 => {
+                partial.retry_after = retry_after(response.headers());
+                return Err(FetchError::Unavailable(status.as_u16()));
+            }
             _ => return Err(FetchError::Refused(status.as_u16())),
         }
         let rest = response.content_length();

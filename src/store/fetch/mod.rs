@@ -18,6 +18,7 @@ mod limits;
 mod pace;
 mod pages;
 mod partial;
+mod pauses;
 mod progress;
 mod relay;
 mod retry_after;
@@ -51,6 +52,8 @@ pub use hls::ListedLength;
 pub use import::Imported;
 pub use limits::FetchLimits;
 pub use pages::YtDlp;
+#[doc(hidden)]
+pub use pauses::Unfetched;
 pub use progress::Progress;
 #[doc(hidden)]
 pub use retry_after::retry_after;
@@ -62,6 +65,7 @@ pub use trim::Undeleted;
 use crate::source_cache::SourceCache;
 use crate::{Marks, ObjectStore, Purpose, StoreError};
 use download::{Body, Download, Downloaded};
+use pauses::Pauses;
 use progress::Meter;
 use share::{Direct, ShareService};
 use turns::{Turn, Turns};
@@ -90,6 +94,7 @@ pub struct Fetcher {
     service: Option<Url>,
     validators: Validators,
     turns: Turns,
+    pauses: Pauses,
     /// Held to where the disk has no room for more.
     marks: Option<Arc<Marks>>,
     /// Gets a link to each download.
@@ -137,6 +142,7 @@ impl Fetcher {
             client,
             guard,
             turns: Turns::new(limits.downloads),
+            pauses: Pauses::default(),
             limits,
             pages: None,
             imports_playlists: false,
@@ -242,7 +248,7 @@ impl Fetcher {
         self.cache.as_ref()
     }
 
-    /// Waits for a download's turn, as long as the download itself may take.
+    /// Waits for a download's turn, as long as the download itself may take. A paused origin gives none.
     async fn turn(
         &self,
         workspace: &str,
@@ -252,14 +258,17 @@ impl Fetcher {
         if let Some(marks) = &self.marks {
             marks.admit(Purpose::Source, 0)?;
         }
+        self.pauses.check(workspace, url)?;
         let turn = self.turns.wait(workspace, url, meter);
         let turn = tokio::time::timeout(self.limits.total, turn);
-        turn.await.map_err(|_| {
+        let turn = turn.await.map_err(|_| {
             FetchError::Connection(format!(
                 "too many concurrent downloads from this host; all hosts share a limit of {}",
                 self.limits.downloads
             ))
-        })
+        })?;
+        self.pauses.check(workspace, url)?;
+        Ok(turn)
     }
 
     /// Downloads what a URL means: itself, or the file behind a share link.

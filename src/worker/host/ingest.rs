@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Shared, goes_on, sources};
 use crate::composition::{ContentType, Named as _, Warning, WarningCode};
-use crate::failure;
+use crate::failure::{self, FetchFailure};
 use crate::media::Report;
 use crate::plan::Probe;
-use crate::store::fetch::{ListedLength, Sniffed, sniff};
+use crate::store::fetch::{ListedLength, Sniffed, Unfetched, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 
@@ -68,14 +68,14 @@ pub(super) async fn take_in(
     asset: &Asset,
     scratch: &Path,
     progress: &Arc<AtomicU64>,
-) -> Result<Taken, Failure> {
+) -> Result<Taken, FetchFailure> {
     match (&asset.arrival, &asset.new.url) {
-        (Some(arrival), _) => upload(shared, asset, arrival, scratch, progress).await,
+        (Some(arrival), _) => Ok(upload(shared, asset, arrival, scratch, progress).await?),
         (None, Some(url)) if asset.id().kind == AssetKind::Probe => {
-            fetched(shared, asset, url, scratch, progress).await
+            Ok(fetched(shared, asset, url, scratch, progress).await?)
         }
         (None, Some(url)) => import(shared, asset, url, scratch, progress).await,
-        (None, None) => Err(failure::engine("the asset has neither an upload nor a URL")),
+        (None, None) => Err(failure::engine("the asset has neither an upload nor a URL").into()),
     }
 }
 
@@ -85,7 +85,7 @@ async fn import(
     url: &str,
     scratch: &Path,
     progress: &Arc<AtomicU64>,
-) -> Result<Taken, Failure> {
+) -> Result<Taken, FetchFailure> {
     let seen = shared.transfers.begin(asset.id());
     let workspace = &asset.new.workspace;
     let importing = shared.fetcher.import_with_lengths(
@@ -95,6 +95,7 @@ async fn import(
         scratch,
         seen.progress(),
     );
+    let importing = shared.fetcher.pausing(workspace, url, Box::pin(importing));
     tokio::pin!(importing);
     let mut ticks = tokio::time::interval(LOOK_EVERY);
     let mut last = (0, 0);
@@ -113,7 +114,7 @@ async fn import(
         }
     };
     let (imported, lengths) =
-        imported.map_err(|error| without_element(failure::of_fetch(&error, "the URL")))?;
+        imported.map_err(|unfetched| without_element(&unfetched, "the URL"))?;
     Ok(Taken {
         object: imported.object,
         content_type: imported.content_type,
@@ -123,9 +124,10 @@ async fn import(
 }
 
 /// A failure that names no element: an asset has none.
-fn without_element(failure: Failure) -> Failure {
-    let path = failure.path.filter(|path| path == Failure::STORE);
-    Failure { path, ..failure }
+fn without_element(unfetched: &Unfetched, subject: &str) -> FetchFailure {
+    let mut failed = FetchFailure::new(unfetched, subject);
+    failed.failure.path.take_if(|path| path != Failure::STORE);
+    failed
 }
 
 /// A source that is only looked at: fetched as a render's is, neither pages nor share links.
@@ -137,12 +139,14 @@ async fn fetched(
     progress: &Arc<AtomicU64>,
 ) -> Result<Taken, Failure> {
     let workspace = &asset.new.workspace;
-    let fetched = shared
-        .fetcher
-        .fetch(workspace, url, scratch, progress)
-        .await;
-    let object =
-        fetched.map_err(|error| without_element(failure::of_fetch(&error, "source_url")))?;
+    let download = Box::pin(shared.fetcher.fetch(workspace, url, scratch, progress));
+    let fetched = shared.fetcher.pausing(workspace, url, download).await;
+    let object = fetched.map_err(|unfetched| {
+        let mut failed = without_element(&unfetched, "source_url");
+        // A client is waiting for the response.
+        failed.failure.permanent |= failed.retry_after.is_some();
+        failed.failure
+    })?;
     let file = sources::local_file(shared, (&object, None), scratch, progress).await;
     let (file, _pinned) = file.map_err(|error| failure::of_store(&error))?;
     Ok(Taken {

@@ -6,18 +6,20 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, LOST_SOURCES, Transferred};
-use cluster::model::{Digest, Epoch, Failure, JobId, ObjectRef, TaskKind, TaskOutput};
+use cluster::model::{Digest, Epoch, Failure, JobId, ObjectKey, ObjectRef, TaskKind, TaskOutput};
 use framelane_types::SizeLimit;
-use futures::{StreamExt, TryStreamExt};
+use framelane_types::fault::MAX_ORIGIN_WAIT;
+use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 use super::auxiliary::Driver;
 use super::excerpts::{Excerpt, WantedSpans};
 use super::{Shared, deliver, ingest, request};
 use crate::composition::{SourceKind, SourceUse};
+use crate::failure::FetchFailure;
 use crate::plan::{self, Spans};
 use crate::store::fetch::Wanted;
-use crate::store::{ObjectStore, StoreError, keys};
+use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 use crate::{failure, order};
 
 /// Sources of one composition that are fetched at once.
@@ -84,7 +86,8 @@ pub(super) async fn transfer(
         return Ok(Transferred::Done(Box::new(TaskOutput::Fetched)));
     }
     if let Some(asset) = &assignment.ingest {
-        let taken = ingest::take_in(shared, asset, scratch, progress).await?;
+        let taken = ingest::take_in(shared, asset, scratch, progress).await;
+        let taken = taken.map_err(|failed| failed.waiting(assignment))?;
         let taken = order::encode(&taken).map_err(|error| failure::engine(error.to_string()))?;
         return Ok(Transferred::ToProbe(taken));
     }
@@ -96,19 +99,28 @@ pub(super) async fn transfer(
     Ok(Transferred::Done(Box::new(TaskOutput::Delivered)))
 }
 
-/// Brings the remote sources of a render into the store, and keeps where they are.
+/// Brings the remote sources of a render into the store, and keeps where they are. If an origin refuses some, the
+/// others are kept for the next attempt: with more sources than its rate limit allows at a time, none would end.
 async fn fetch(
     shared: &Shared,
     assignment: &Assignment,
     scratch: &Path,
     progress: &Arc<AtomicU64>,
 ) -> Result<(), Failure> {
+    let job = assignment.granted.task.job;
     let composition = request::composition(&*shared.store, &assignment.request).await?;
     let mut uses = composition.source_urls();
     uses.retain(SourceUse::is_remote);
     let composition = &composition;
-    let by_url = futures::stream::iter(uses)
+    let earlier = &fetched_so_far(shared, assignment).await;
+    let mut downloads = futures::stream::iter(uses)
         .map(|used| async move {
+            if let Some(fetched) = earlier.get(&used.url)
+                && shared.store.head(&fetched.object().key).await.ok()
+                    == Some(Some(fetched.object().size))
+            {
+                return Ok((used.url, fetched.clone()));
+            }
             let workspace = &assignment.workspace;
             let spans = plan::render_excerpt(composition, |url| url == used.url);
             let fetched = fetch_one(
@@ -121,19 +133,62 @@ async fn fetch(
             .await?;
             let object = fetched.object();
             let name = keys::digest_of(&object.key).unwrap_or(object.sha256);
-            let marker = keys::source_use(assignment.granted.task.job, name);
-            let recorded = shared.store.put(marker, bytes::Bytes::new()).await;
+            let recorded = shared
+                .store
+                .put(keys::source_use(job, name), bytes::Bytes::new())
+                .await;
             recorded.map_err(|error| failure::of_store(&error))?;
-            Ok::<_, Failure>((used.url, fetched))
+            Ok::<_, FetchFailure>((used.url, fetched))
         })
-        .buffered(SOURCES_AT_ONCE)
-        .try_collect()
-        .await?;
+        .buffered(SOURCES_AT_ONCE);
+    let mut by_url = BTreeMap::new();
+    let mut refused: Option<FetchFailure> = None;
+    while let Some(download) = downloads.next().await {
+        match download {
+            Ok((url, fetched)) => drop(by_url.insert(url, fetched)),
+            Err(failed) if failed.retry_after.is_none() => return Err(failed.failure),
+            Err(failed) if failed.retry_after > Some(MAX_ORIGIN_WAIT) => {
+                return Err(failed.waiting(assignment));
+            }
+            Err(failed) => {
+                let all = refused.into_iter().chain([failed]);
+                refused = all.max_by_key(|failed| failed.retry_after);
+            }
+        }
+    }
+    if let Some(refused) = refused {
+        if by_url != *earlier {
+            // Without the list, the next attempt requests them again.
+            let _ = store_list(shared, keys::fetched_so_far(job), by_url).await;
+        }
+        return Err(refused.waiting(assignment));
+    }
+    store_list(shared, keys::fetched(job, assignment.granted.epoch), by_url).await
+}
+
+async fn store_list(
+    shared: &Shared,
+    key: ObjectKey,
+    by_url: BTreeMap<String, Fetched>,
+) -> Result<(), Failure> {
     let sources = FetchedSources { by_url };
     let bytes = order::encode(&sources).map_err(|error| failure::engine(error.to_string()))?;
-    let key = keys::fetched(assignment.granted.task.job, assignment.granted.epoch);
     let written = shared.store.put(key, bytes.into()).await;
     written.map(drop).map_err(|error| failure::of_store(&error))
+}
+
+/// The sources that an earlier attempt has stored, as far as that is known.
+async fn fetched_so_far(shared: &Shared, assignment: &Assignment) -> BTreeMap<String, Fetched> {
+    if assignment.granted.attempt == 1 {
+        return BTreeMap::new();
+    }
+    let key = keys::fetched_so_far(assignment.granted.task.job);
+    let bytes = fail_fast(&*shared.store)
+        .get(&key)
+        .await
+        .unwrap_or_default();
+    order::decode::<FetchedSources>(&bytes)
+        .map_or_else(|_| BTreeMap::new(), |sources| sources.by_url)
 }
 
 /// Fetches a source that an element names, for `workspace`: only its `spans`, if that saves much.
@@ -143,7 +198,7 @@ pub(super) async fn fetch_one(
     (used, spans): (&SourceUse, Option<&Spans>),
     scratch: &Path,
     progress: &Arc<AtomicU64>,
-) -> Result<Fetched, Failure> {
+) -> Result<Fetched, FetchFailure> {
     let fetcher = &shared.fetcher;
     let limit = match used.kind {
         SourceKind::Captions => Some(SizeLimit::CAPTIONS),
@@ -151,12 +206,11 @@ pub(super) async fn fetch_one(
         SourceKind::Font => Some(SizeLimit::FONT),
         SourceKind::Video | SourceKind::Image | SourceKind::Audio => None,
     };
-    let fetched = if limit.is_some() {
-        fetcher
-            .fetch_limited(workspace, &used.url, limit, scratch, progress)
-            .await
-            .map(Fetched::Whole)
-    } else {
+    let download = async {
+        if limit.is_some() {
+            let fetched = fetcher.fetch_limited(workspace, &used.url, limit, scratch, progress);
+            return Ok(Fetched::Whole(fetched.await?));
+        }
         let wanted = spans.map(|spans| {
             WantedSpans(
                 shared,
@@ -167,18 +221,19 @@ pub(super) async fn fetch_one(
             )
         });
         let wanted = wanted.as_ref().map(|wanted| wanted as &dyn Wanted);
-        let fetched = fetcher
+        let (object, identity) = fetcher
             .fetch_wanted(workspace, &used.url, wanted, scratch, progress)
-            .await;
-        fetched.map(|(object, identity)| {
-            if identity == object.sha256 {
-                Fetched::Whole(object)
-            } else {
-                Fetched::Identified { object, identity }
-            }
+            .await?;
+        Ok(if identity == object.sha256 {
+            Fetched::Whole(object)
+        } else {
+            Fetched::Identified { object, identity }
         })
     };
-    fetched.map_err(|error| failure::of_fetch(&error, &used.path))
+    let fetched = fetcher
+        .pausing(workspace, &used.url, Box::pin(download))
+        .await;
+    fetched.map_err(|unfetched| FetchFailure::new(&unfetched, &used.path))
 }
 
 /// Where the sources are that the fetch `epoch` of `job` brought into the store.

@@ -183,8 +183,8 @@ impl Piece {
             epoch: self.assignment.granted.epoch,
             generation: self.assignment.granted.generation,
             result,
-            // The leader sets it, because it counts how often the task has failed.
-            retry_after_millis: 0,
+            // Without an origin's, the leader sets it, because it counts how often the task has failed.
+            retry_after_millis: self.assignment.extension.retry_after.millis(),
         }
     }
 }

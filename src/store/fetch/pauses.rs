@@ -1,0 +1,261 @@
+//! Origins that are overloaded or down. Each is paused for the workspace whose download it has refused, so that nothing is
+//! requested before it is due, and another workspace's credentials or rate limit are not affected.
+//!
+//! `Retry-After` pauses an origin immediately. Without it, one URL may just be broken: the pause starts when a second one
+//! is refused before any download succeeds.
+
+use std::cell::Cell;
+use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use framelane_types::fault::MAX_ORIGIN_WAIT;
+use tokio::time::Instant;
+use url::{Origin, Url};
+
+use super::{FetchError, Fetcher};
+
+const MIN_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(15);
+/// An outage that no download has met for this long after its pause is over.
+const IDLE: Duration = Duration::from_secs(120);
+
+tokio::task_local! {
+    /// Why the last download of this future was given up. [`FetchError`] cannot hold a delay.
+    static REFUSAL: Cell<Option<Refusal>>;
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Refusal {
+    Response {
+        status: u16,
+        retry_after: Option<Duration>,
+    },
+    /// No request was sent, because the origin is paused for this long.
+    Paused(Duration),
+}
+
+/// A failed download.
+#[derive(Debug)]
+pub struct Unfetched {
+    /// Why.
+    pub error: FetchError,
+    /// When to retry it, if its origin is overloaded or down.
+    pub retry_after: Option<Duration>,
+}
+
+/// The outages by workspace and origin.
+#[derive(Debug, Default)]
+pub(super) struct Pauses(Mutex<HashMap<(String, Origin), Outage>>);
+
+#[derive(Debug)]
+struct Outage {
+    status: u16,
+    since: Instant,
+    /// The first URL that was refused.
+    url: Url,
+    /// The end of the latest `Retry-After`.
+    asked_until: Instant,
+    /// The end of the backoff after a second URL.
+    backoff_until: Instant,
+    last_seen: Instant,
+}
+
+impl Outage {
+    fn until(&self) -> Instant {
+        self.asked_until.max(self.backoff_until)
+    }
+
+    fn is_current(&self, now: Instant) -> bool {
+        now < self.until().max(self.last_seen) + IDLE
+    }
+}
+
+/// Records why a download has been given up.
+pub(super) fn note(error: &FetchError, retry_after: Option<Duration>) {
+    let refusal = match *error {
+        // A 500 is how many servers reject one URL for good.
+        FetchError::Unavailable(status)
+            if retry_after.is_some() || matches!(status, 429 | 502..=504) =>
+        {
+            Some(Refusal::Response {
+                status,
+                retry_after,
+            })
+        }
+        _ => None,
+    };
+    let _ = REFUSAL.try_with(|last| last.set(refusal));
+}
+
+impl Pauses {
+    /// Fails while the origin of `url` is paused for `workspace`.
+    pub(super) fn check(&self, workspace: &str, url: &Url) -> Result<(), FetchError> {
+        let now = Instant::now();
+        match self.lock().get(&(workspace.to_owned(), url.origin())) {
+            Some(outage) if outage.until() > now => {
+                let refusal = Refusal::Paused(outage.until() - now);
+                let _ = REFUSAL.try_with(|last| last.set(Some(refusal)));
+                Err(FetchError::Unavailable(outage.status))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the delay before the next request for `url`.
+    fn refused(
+        &self,
+        workspace: &str,
+        url: &Url,
+        status: u16,
+        retry_after: Option<Duration>,
+    ) -> Duration {
+        // No render waits that long, and a wrong header must not fail those that follow.
+        if let Some(delay) = retry_after.filter(|delay| *delay > MAX_ORIGIN_WAIT) {
+            return delay;
+        }
+        let now = Instant::now();
+        let mut outages = self.lock();
+        outages.retain(|_, outage| outage.is_current(now));
+        let outage = outages
+            .entry((workspace.to_owned(), url.origin()))
+            .or_insert_with(|| Outage {
+                status,
+                since: now,
+                url: url.clone(),
+                asked_until: now,
+                backoff_until: now,
+                last_seen: now,
+            });
+        outage.status = status;
+        outage.last_seen = now;
+        let backoff = ((now - outage.since) / 4).clamp(MIN_BACKOFF, MAX_BACKOFF);
+        match retry_after {
+            Some(delay) => outage.asked_until = outage.asked_until.max(now + delay),
+            None if *url != outage.url => outage.backoff_until = now + backoff,
+            None => return backoff.max(outage.until() - now),
+        }
+        outage.until() - now
+    }
+
+    /// Ends an outage, unless the origin has asked for a longer pause.
+    fn served(&self, workspace: &str, url: &Url) {
+        let key = (workspace.to_owned(), url.origin());
+        let mut outages = self.lock();
+        if outages
+            .get(&key)
+            .is_some_and(|outage| outage.asked_until <= Instant::now())
+        {
+            outages.remove(&key);
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, HashMap<(String, Origin), Outage>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Fetcher {
+    /// Runs `download`, a fetch or an import of `url` by this fetcher, and pauses that URL's origin if it is refused. The
+    /// refusal of a redirect's target or of a playlist's segment counts as that origin's.
+    ///
+    /// # Errors
+    /// That of `download`, with the time for a retry.
+    #[doc(hidden)]
+    pub async fn pausing<T>(
+        &self,
+        workspace: &str,
+        url: &str,
+        download: impl Future<Output = Result<T, FetchError>>,
+    ) -> Result<T, Unfetched> {
+        let observed = async { (download.await, REFUSAL.with(Cell::get)) };
+        let (result, refusal) = REFUSAL.scope(Cell::new(None), observed).await;
+        let url = Url::parse(url).ok();
+        let error = match result {
+            Ok(fetched) => {
+                if let Some(url) = &url {
+                    self.pauses.served(workspace, url);
+                }
+                return Ok(fetched);
+            }
+            Err(error) => error,
+        };
+        // A playlist's import wraps the error of its segment.
+        let is_refusal = matches!(
+            error,
+            FetchError::Unavailable(_) | FetchError::Connection(_)
+        );
+        let retry_after =
+            refusal
+                .zip(url)
+                .filter(|_| is_refusal)
+                .map(|(refusal, url)| match refusal {
+                    Refusal::Paused(delay) => delay,
+                    Refusal::Response {
+                        status,
+                        retry_after,
+                    } => self.pauses.refused(workspace, &url, status, retry_after),
+                });
+        Err(Unfetched {
+            error,
+            retry_after: retry_after.map(|delay| delay.max(MIN_BACKOFF)),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn url(path: &str) -> Url {
+        Url::parse("https://photos.example/")
+            .unwrap()
+            .join(path)
+            .unwrap()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn retry_after_pauses_one_origin_for_one_workspace() {
+        let pauses = Pauses::default();
+        let delay = Duration::from_secs(20);
+        assert_eq!(pauses.refused("a", &url("1"), 429, Some(delay)), delay);
+        pauses.served("a", &url("2"));
+        tokio::time::advance(delay - Duration::from_millis(1)).await;
+        assert!(matches!(
+            pauses.check("a", &url("2")),
+            Err(FetchError::Unavailable(429))
+        ));
+        pauses.check("b", &url("1")).unwrap();
+        pauses.check("a", &url("//photos.example:8443/1")).unwrap();
+        tokio::time::advance(Duration::from_millis(1)).await;
+        pauses.check("a", &url("1")).unwrap();
+
+        let too_long = MAX_ORIGIN_WAIT + MIN_BACKOFF;
+        assert_eq!(
+            pauses.refused("a", &url("1"), 429, Some(too_long)),
+            too_long
+        );
+        pauses.check("a", &url("1")).unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn one_broken_url_pauses_no_other() {
+        let pauses = Pauses::default();
+        let mut delay = Duration::ZERO;
+        for _ in 0..30 {
+            tokio::time::advance(delay).await;
+            delay = pauses.refused("a", &url("broken"), 503, None);
+            pauses.check("a", &url("other")).unwrap();
+        }
+        assert_eq!(delay, MAX_BACKOFF);
+        pauses.refused("a", &url("other"), 503, None);
+        pauses.check("a", &url("third")).unwrap_err();
+        pauses.served("a", &url("in-progress"));
+        pauses.check("a", &url("third")).unwrap();
+
+        pauses.refused("a", &url("broken"), 503, None);
+        tokio::time::advance(IDLE).await;
+        assert_eq!(pauses.refused("a", &url("other"), 503, None), MIN_BACKOFF);
+        pauses.check("a", &url("third")).unwrap();
+    }
+}
