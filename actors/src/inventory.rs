@@ -1,4 +1,4 @@
-//! The sources and fonts that each node has. Nodes announce them every few seconds; they guide placement and are never
+//! The sources, fonts and encoders that each node has. Nodes announce them every few seconds; they guide placement and are never
 //! in the Raft log.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cluster::State;
 use cluster::model::{Digest, NodeId, ObjectRef, Requirement};
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
@@ -53,6 +54,32 @@ pub struct Service {
 }
 
 impl Inventory {
+    /// The start of the capabilities that name a codec which the node cannot encode. Older nodes announce none.
+    #[doc(hidden)]
+    pub const MISSING_ENCODER: &str = "missing-encoder:";
+
+    /// The codecs that the node cannot encode.
+    #[doc(hidden)]
+    pub fn missing_encoders(&self) -> impl Iterator<Item = &str> {
+        let capabilities = self.capabilities.iter();
+        capabilities.filter_map(|name| name.strip_prefix(Self::MISSING_ENCODER))
+    }
+
+    /// How much of `needs` the node lacks. A missing encoder fails a render, and a missing font only changes it.
+    pub(crate) fn lack(&self, needs: &Needs) -> Lack {
+        let encoders = self.missing_encoders();
+        Lack {
+            encoders: encoders
+                .filter(|codec| needs.encoders.contains(*codec))
+                .count(),
+            fonts: self.missing_fonts(&needs.fonts),
+        }
+    }
+
+    fn renders_like(&self, other: &Self) -> bool {
+        self.fonts == other.fonts && self.missing_encoders().eq(other.missing_encoders())
+    }
+
     /// Whether the node meets `requirement`. Older nodes announce only their speech model.
     pub fn meets(&self, requirement: &Requirement) -> bool {
         self.capabilities.contains(&requirement.capability)
@@ -101,17 +128,37 @@ impl Inventory {
 /// Reads the font families that a stored request names.
 pub type FontReader = Box<dyn Fn(ObjectRef) -> BoxFuture<'static, BTreeSet<String>> + Send + Sync>;
 
+/// What a render needs of the nodes that plan and render it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Needs {
+    /// Its font families.
+    pub fonts: BTreeSet<String>,
+    /// The codecs of its output.
+    pub encoders: BTreeSet<String>,
+}
+
+/// How many of a render's [`Needs`] a node does not meet; less is better.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Lack {
+    pub(crate) encoders: usize,
+    pub(crate) fonts: usize,
+}
+
+/// Reads the needs of a stored request.
+pub type NeedsReader = Box<dyn Fn(ObjectRef) -> BoxFuture<'static, Needs> + Send + Sync>;
+
 /// The inventories that were announced to this process. Clones share them.
 #[derive(Clone, Default)]
 pub struct Inventories {
     announced: Arc<Mutex<Announced>>,
-    font_reader: Arc<OnceLock<FontReader>>,
+    reader: Arc<OnceLock<NeedsReader>>,
 }
 
 #[derive(Default)]
 struct Announced {
     nodes: BTreeMap<NodeId, Arc<Inventory>>,
-    fonts_differ: bool,
+    /// Whether nodes differ in their fonts or encoders.
+    differ: bool,
 }
 
 impl std::fmt::Debug for Inventories {
@@ -128,7 +175,24 @@ impl Inventories {
 
     /// Lets the scheduler place renders by their fonts. Only the first call counts.
     pub fn read_fonts_with(&self, reader: FontReader) {
-        self.font_reader.get_or_init(|| reader);
+        self.read_needs_with(Box::new(move |request| {
+            let needs = reader(request).map(|fonts| Needs {
+                fonts,
+                ..Needs::default()
+            });
+            needs.boxed()
+        }));
+    }
+
+    /// The same, also by their codecs.
+    #[doc(hidden)]
+    pub fn read_needs_with(&self, reader: NeedsReader) {
+        self.reader.get_or_init(|| reader);
+    }
+
+    /// Whether `node` has announced an inventory.
+    pub(crate) fn knows(&self, node: NodeId) -> bool {
+        self.lock().nodes.contains_key(&node)
     }
 
     /// Replaces the inventory of `node`. `state` tells which other nodes still exist.
@@ -136,20 +200,24 @@ impl Inventories {
         let inventory = Arc::new(inventory);
         let mut announced = self.lock();
         let previous = announced.nodes.insert(node, Arc::clone(&inventory));
-        if previous.is_none_or(|previous| previous.fonts != inventory.fonts) {
+        if previous.is_none_or(|previous| !previous.renders_like(&inventory)) {
             announced
                 .nodes
                 .retain(|id, _| *id == node || state.nodes.contains_key(id));
-            announced.fonts_differ = announced
+            announced.differ = announced
                 .nodes
                 .values()
-                .any(|other| other.fonts != inventory.fonts);
+                .any(|other| !other.renders_like(&inventory));
         }
     }
 
-    /// The font reader, while fonts matter for placement.
-    pub(crate) fn font_reader(&self) -> Option<&FontReader> {
-        self.font_reader.get().filter(|_| self.lock().fonts_differ)
+    pub(crate) fn reader(&self) -> Option<&NeedsReader> {
+        self.reader.get()
+    }
+
+    /// Whether the announced nodes differ in their fonts or encoders.
+    pub(crate) fn differ(&self) -> bool {
+        self.lock().differ
     }
 
     fn lock(&self) -> MutexGuard<'_, Announced> {

@@ -59,6 +59,8 @@ pub use billing::Billing;
 pub use config::{Config, NodeConfig, Timings, WorkerCommand};
 pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
 pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE, Service};
+#[doc(hidden)]
+pub use inventory::{Needs, NeedsReader};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
 #[doc(hidden)]

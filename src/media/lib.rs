@@ -563,6 +563,12 @@ pub trait MediaEngine: Send + Sync {
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
 
+    /// The names of the output codecs for which it has no encoder.
+    #[doc(hidden)]
+    fn missing_encoders(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
     /// Its selected codecs, if it can have any.
     #[doc(hidden)]
     fn selected_codecs(&self) -> Option<&dyn SelectedCodecs> {

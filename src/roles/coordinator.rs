@@ -171,12 +171,15 @@ pub(crate) fn serve_others(
     actors
         .observer()
         .inventories()
-        .read_fonts_with(Box::new(move |request| {
+        .read_needs_with(Box::new(move |request| {
             let store = Arc::clone(&store);
             crate::worker::host::offload(async move {
                 let composition = crate::worker::host::stored_composition(&*store, &request).await;
                 composition
-                    .map(|composition| composition.font_families())
+                    .map(|composition| actors::Needs {
+                        fonts: composition.font_families(),
+                        encoders: composition.output_codecs().map(str::to_owned).collect(),
+                    })
                     .unwrap_or_default()
             })
         }));

@@ -51,6 +51,7 @@ pub(crate) struct Workers {
     settings: WorkerSettings,
     facts: RenderFacts,
     codecs: NodeCodecs,
+    missing_encoders: Vec<String>,
     slots: u32,
     speech: Option<SpeechEngine>,
     voices: Voices,
@@ -96,7 +97,10 @@ impl Workers {
         seed_registry(&worker);
         let (
             Examination {
-                mut facts, codecs, ..
+                mut facts,
+                codecs,
+                missing_encoders,
+                ..
             },
             (),
         ) = tokio::try_join!(
@@ -115,6 +119,11 @@ impl Workers {
             decoder = worker.codecs.decoder.name(),
             "compositor selected"
         );
+        facts
+            .warnings
+            .extend(facts.golden_failure.as_ref().map(|why| {
+                format!("the golden render failed, and renders on this node may fail too: {why}")
+            }));
         facts.warnings.extend(settings.memory_warning());
         let speech = super::speech::engine(&settings).await;
         let speech = speech.unwrap_or_else(|warning| {
@@ -141,6 +150,7 @@ impl Workers {
             voices,
             facts,
             codecs,
+            missing_encoders,
         })
     }
 
@@ -191,6 +201,11 @@ impl Workers {
                     .into_iter()
                     .collect(),
                 warnings: self.facts.warnings,
+                capabilities: self
+                    .missing_encoders
+                    .iter()
+                    .map(|codec| format!("{}{codec}", actors::Inventory::MISSING_ENCODER))
+                    .collect(),
                 has_overflow_slot: settings.render.overflow_slot,
                 ..actors::Inventory::default()
             },
@@ -365,17 +380,11 @@ async fn ask_facts(program: &Path, settings: &WorkerSettings) -> anyhow::Result<
         tracing::debug!(%error, "failed to share the self-test's result");
     }
     let facts = &examination.facts;
-    match &facts.golden_failure {
-        Some(why) => tracing::warn!(
-            why,
-            "the golden render failed, and renders on this node may fail too"
-        ),
-        None => tracing::debug!(
-            golden = facts.golden,
-            libraries = facts.libraries.len(),
-            "facts"
-        ),
-    }
+    tracing::debug!(
+        golden = facts.golden,
+        libraries = facts.libraries.len(),
+        "facts"
+    );
     Ok(examination)
 }
 

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use cluster::model::{Boot, Epoch, Failure, NodeInfo, TaskOutput, TaskRef};
 use ractor::{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, async_trait};
+use tokio::sync::Notify;
 use tokio::task::{AbortHandle, JoinSet};
 
 use self::book::Book;
@@ -93,6 +94,8 @@ pub(crate) struct NodeActorState {
     /// Tasks of a run, to be ended with it.
     work: BTreeMap<RunId, Vec<AbortHandle>>,
     polls: Polls,
+    /// Wakes the task that announces the inventory.
+    leader_changed: Arc<Notify>,
     drain: Option<Drain>,
 }
 
@@ -137,7 +140,8 @@ impl Actor for NodeActor {
         tasks.spawn(tick(args.timings.poll / 10, myself.clone()));
         tasks.spawn(register::register(args.clone(), myself.clone()));
         tasks.spawn(standing::regain(args.clone()));
-        tasks.spawn(announce(args.clone()));
+        let leader_changed = Arc::new(Notify::new());
+        tasks.spawn(announce(args.clone(), Arc::clone(&leader_changed)));
         let render = usize::try_from(args.info.slots).unwrap_or(usize::MAX);
         let probe = usize::try_from(args.probe_slots).unwrap_or(usize::MAX);
         let transfers = usize::try_from(args.transfers).unwrap_or(usize::MAX);
@@ -178,6 +182,7 @@ impl Actor for NodeActor {
                 not_before: None,
                 rank: None,
             },
+            leader_changed,
             drain: None,
         })
     }
@@ -255,6 +260,7 @@ impl NodeActorState {
         match outcome {
             Registered::Accepted => {
                 self.polls.is_registered = true;
+                self.leader_changed.notify_one();
                 self.polls.is_wanted = true;
                 Vec::new()
             }
@@ -278,6 +284,9 @@ impl NodeActorState {
         }
         let interval = self.args.timings.poll;
         let is_outdated = answer.rank < self.polls.rank;
+        if answer.rank > self.polls.rank {
+            self.leader_changed.notify_one();
+        }
         self.polls.rank = self.polls.rank.max(answer.rank);
         let reply = if is_outdated {
             Err(PollError::NoLeader)
@@ -443,14 +452,19 @@ fn start_slots(
     Ok((system, slots))
 }
 
-/// Sends the leader this node's inventory when it grows, and regularly for a new leader's sake.
-async fn announce(args: NodeArgs) {
+/// Sends the leader this node's inventory when it grows, when the leader is new or has registered the node, and
+/// regularly.
+async fn announce(args: NodeArgs, leader_changed: Arc<Notify>) {
     loop {
         args.leader
             .announce(args.info.id, args.host.inventory().await)
             .await;
         tokio::time::sleep(args.timings.poll / 10).await;
-        let _ = tokio::time::timeout(args.timings.poll * 2, args.host.inventory_changed()).await;
+        tokio::select! {
+            () = tokio::time::sleep(args.timings.poll * 2) => {}
+            () = args.host.inventory_changed() => {}
+            () = leader_changed.notified() => {}
+        }
     }
 }
 

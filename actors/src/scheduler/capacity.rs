@@ -29,6 +29,8 @@ pub(super) struct FreeSlots {
     pub(super) supports_stages: bool,
     /// It has polled this leader.
     pub(super) has_polled: bool,
+    /// Its inventory is still to be expected.
+    pub(super) is_unannounced: bool,
     /// Its disk has lately failed a download.
     pub(super) has_failed_download: bool,
     /// It is for one task alone.
@@ -100,6 +102,16 @@ impl SchedulerCore {
         facts.map_or(self.started, |facts| facts.last_poll)
     }
 
+    /// Whether a node's inventory is still to be expected: it or this leader has just started.
+    pub(super) fn is_unannounced(&self, node: NodeId, now: Instant) -> bool {
+        let since = self
+            .nodes
+            .get(&node)
+            .map_or(self.started, |facts| facts.first_poll);
+        now.saturating_duration_since(since) <= self.timings.suspect
+            && !self.inventories.knows(node)
+    }
+
     pub(super) fn capacity(&self, state: &State, now: Instant) -> Capacity {
         let mut all = Capacity::default();
         for (facts, info) in self.takers(state, now) {
@@ -148,6 +160,7 @@ impl SchedulerCore {
                 can_transfer: facts.free_transfers > 0 || is_transferring,
                 supports_stages: facts.costs.is_some(),
                 has_polled: true,
+                is_unannounced: self.is_unannounced(info.id, now),
                 has_failed_download: facts.has_failed_download(now),
                 is_reserved: false,
             }
@@ -183,7 +196,7 @@ impl SchedulerCore {
             .filter(move |info| is_new && info.state == NodeState::Ready);
         ready
             .filter(|info| !self.nodes.contains_key(&info.id))
-            .map(|info| FreeSlots {
+            .map(move |info| FreeSlots {
                 node: info.id,
                 incarnation: info.incarnation,
                 fingerprint: info.fingerprint,
@@ -193,6 +206,7 @@ impl SchedulerCore {
                 can_transfer: true,
                 supports_stages: true,
                 has_polled: false,
+                is_unannounced: self.is_unannounced(info.id, now),
                 has_failed_download: false,
                 is_reserved: false,
             })

@@ -19,7 +19,7 @@ use cluster::model::{Level, NodeId, RunNumber};
 
 use super::facts::{Lease, NodeFacts, Ticket};
 use super::leases::Leases;
-use super::locality::{JobFonts, Locality};
+use super::locality::{JobNeeds, Locality};
 use super::quarantine::Evidence;
 use super::seen_jobs::SeenJobs;
 use super::{calls, fair, isolation, select, spread};
@@ -46,7 +46,7 @@ pub(super) struct SchedulerCore {
     pub(super) nodes: BTreeMap<NodeId, NodeFacts>,
     pub(super) leases: Leases,
     pub(super) inventories: Inventories,
-    pub(super) job_fonts: JobFonts,
+    pub(super) job_needs: JobNeeds,
     seen: SeenJobs,
     /// Runs whose segments that have not begun are wanted back.
     wanted_back: BTreeSet<RunNumber>,
@@ -91,7 +91,7 @@ impl SchedulerCore {
             nodes: BTreeMap::new(),
             leases: Leases::default(),
             inventories: Inventories::default(),
-            job_fonts: JobFonts::new(),
+            job_needs: JobNeeds::new(),
             seen: SeenJobs::default(),
             wanted_back: BTreeSet::new(),
             asked_back: BTreeMap::new(),
@@ -241,7 +241,7 @@ impl SchedulerCore {
             released: BTreeSet::new(),
         };
         let mut round = Round {
-            reports: self.reports(state, jitter, &mut in_flight),
+            reports: self.reports(state, now, jitter, &mut in_flight),
             releases: self.releases(state.level, now, &mut in_flight),
             grants: Vec::new(),
         };
@@ -260,10 +260,11 @@ impl SchedulerCore {
         let released = round.releases.iter().map(|one| (one.task, one.epoch));
         let ended: BTreeSet<Lease> = reported.chain(released).collect();
         let backlogged = self.backlogged(&ahead, &slots, &ended);
+        let mut served = std::mem::take(&mut self.served);
         let locality = Locality::new(
             &ahead,
             &self.inventories,
-            &self.job_fonts,
+            self.by_needs(state, &slots, now),
             &backlogged,
             &slots,
         );
@@ -278,7 +279,6 @@ impl SchedulerCore {
             (&self.leases, &ended),
         );
         round.grants.extend(isolation.grants);
-        let mut served = std::mem::take(&mut self.served);
         let selection = select::select(
             &ahead,
             &self.seen,
@@ -456,6 +456,7 @@ impl SchedulerCore {
     fn reports(
         &self,
         state: &State,
+        now: Instant,
         jitter: &mut dyn FnMut() -> f64,
         in_flight: &mut InFlight,
     ) -> Vec<Report> {
@@ -463,7 +464,7 @@ impl SchedulerCore {
         for (&id, node) in &self.nodes {
             for report in &node.reports {
                 let mut report = report.clone();
-                self.judge(state, &mut report, jitter);
+                self.judge(state, id, &mut report, now, jitter);
                 in_flight.reports.push((id, (report.task, report.epoch)));
                 reports.push(report);
             }

@@ -24,6 +24,7 @@ pub(super) type Lease = (TaskRef, Epoch);
 #[derive(Debug, Clone)]
 pub(super) struct NodeFacts {
     pub(super) incarnation: Incarnation,
+    pub(super) first_poll: Instant,
     pub(super) last_poll: Instant,
     pub(super) free_slots: u32,
     pub(super) settling_slots: u32,
@@ -58,6 +59,7 @@ impl NodeFacts {
     pub(super) fn new(incarnation: Incarnation, now: Instant) -> Self {
         Self {
             incarnation,
+            first_poll: now,
             last_poll: now,
             free_slots: 0,
             settling_slots: 0,

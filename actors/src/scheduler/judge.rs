@@ -1,17 +1,19 @@
 //! What the leader adds to a failure or a loss before the state counts it, from its knowledge of the nodes. Pure.
 
 use std::cmp::Reverse;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Report;
 use cluster::model::fault::Fault;
-use cluster::model::{Failure, Level, NodeId};
-use cluster::state::suspects;
+use cluster::model::{AttemptOutcome, Failure, Level, NodeId, TaskKind};
+use cluster::state::{Job, MAX_FAILURES, suspects};
 
 use super::core::SchedulerCore;
 use super::facts::Lease;
+use super::failures::is_of_node;
 use crate::backoff;
+use crate::inventory::Needs;
 
 /// Least delay before a task that the store was full or away for is tried again.
 const STORE_DELAY: Duration = Duration::from_secs(5);
@@ -21,7 +23,9 @@ impl SchedulerCore {
     pub(super) fn judge(
         &self,
         state: &State,
+        node: NodeId,
         report: &mut Report,
+        now: Instant,
         jitter: &mut dyn FnMut() -> f64,
     ) {
         let Err(failure) = &mut report.result else {
@@ -36,6 +40,13 @@ impl SchedulerCore {
         let job = state.jobs.get(&report.task.job);
         let task = job.and_then(|job| job.tasks.get(&kind));
         let failures = task.map_or(0, |task| task.failures);
+        if let Some(job) = job
+            && failures + 1 >= MAX_FAILURES
+            && may_depend_on_fingerprint(state, job, kind, failure)
+            && self.has_other_fingerprint(state, job, node, now)
+        {
+            failure.path = Some(Failure::FINGERPRINT.to_owned());
+        }
         let base = match failure.fault(kind) {
             // Not charged, so the number of failures does not slow it down.
             Fault::Store | Fault::Space => self.timings.retry_base.max(STORE_DELAY),
@@ -44,6 +55,27 @@ impl SchedulerCore {
         let delay = backoff::delay(base, self.timings.retry_cap, failures, jitter());
         let delay = delay.max(asked.min(self.timings.retry_cap));
         report.retry_after_millis = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
+    }
+
+    /// Whether a node of another fingerprint takes work, and meets the job's needs as well as `node` does.
+    fn has_other_fingerprint(&self, state: &State, job: &Job, node: NodeId, now: Instant) -> bool {
+        let own = self.inventories.of(node);
+        let needs = self
+            .job_needs
+            .get(&job.id)
+            .cloned()
+            .flatten()
+            .unwrap_or_else(|| Needs {
+                fonts: own.fonts.clone(),
+                ..Needs::default()
+            });
+        self.takers(state, now).any(|(facts, other)| {
+            let lack = self.inventories.of(other.id).lack(&needs);
+            Some(other.fingerprint) != job.fingerprint
+                && facts.can_render(now, &self.timings)
+                && lack.encoders == 0
+                && lack.fonts <= own.lack(&needs).fonts
+        })
     }
 
     /// Whether an expired lease counts against its task. A grant that never reached the node cannot have killed it.
@@ -80,4 +112,26 @@ impl SchedulerCore {
             .filter(|(_, facts)| facts.units > 0);
         begun.last().map(|(lease, _)| lease)
     }
+}
+
+/// Whether the job may leave its fingerprint after this failure. One that is short of memory or has been lost would
+/// harm those nodes too.
+fn may_depend_on_fingerprint(state: &State, job: &Job, kind: TaskKind, failure: &Failure) -> bool {
+    let history = job
+        .tasks
+        .get(&kind)
+        .into_iter()
+        .flat_map(|task| &task.history);
+    let earlier = history.filter_map(|(.., outcome)| match outcome {
+        AttemptOutcome::Failed(failure) => Some(failure),
+        _ => None,
+    });
+    let setbacks = state.setbacks(job.id);
+    state.level >= Level::FAULTS
+        && job.plan.is_some()
+        && job.is_bound(kind)
+        && !failure.permanent
+        && is_of_node(failure, kind)
+        && !earlier.chain([failure]).any(Failure::is_of_memory)
+        && setbacks.is_none_or(|setbacks| setbacks.left().is_none() && !setbacks.was_lost())
 }

@@ -1,28 +1,39 @@
-//! Which nodes suit a job by what they have: its sources in their cache, and its fonts.
+//! Which nodes suit a job by what they have: its sources in their cache, its encoders and its fonts.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
 
 use cluster::State;
-use cluster::model::{Fingerprint, JobId, NodeId, ObjectRef, RunNumber, TaskKind};
-use cluster::state::Job;
+use cluster::model::{
+    Fingerprint, JobId, NodeId, NodeInfo, NodeState, ObjectRef, RunNumber, TaskKind,
+};
+use cluster::state::{Job, Setbacks};
 
 use super::capacity::FreeSlots;
 use super::core::SchedulerCore;
 use super::facts::Lease;
 use super::failures::Failures;
-use crate::inventory::Inventories;
+use crate::inventory::{Inventories, Lack, Needs};
 
-/// Queued renders per workspace whose fonts are read ahead.
-const FONT_READ_AHEAD: usize = 32;
+/// Queued renders per workspace whose needs are read ahead.
+const READ_AHEAD: usize = 32;
 
-/// The font families of renders that are about to be prepared; `None` while they are being read.
-pub(super) type JobFonts = BTreeMap<JobId, Option<BTreeSet<String>>>;
+/// The needs of renders that have begun or are about to; `None` while they are being read.
+pub(super) type JobNeeds = BTreeMap<JobId, Option<Needs>>;
+
+/// What placement needs while nodes differ in their fonts or encoders.
+pub(super) struct ByNeeds<'a> {
+    jobs: &'a JobNeeds,
+    /// The nodes that take no work, and may be restarting. A render that only they suit waits for them.
+    absent: Vec<&'a NodeInfo>,
+}
 
 /// The facts that placement uses in one round.
 pub(super) struct Locality<'a> {
     state: &'a State,
     inventories: &'a Inventories,
-    fonts: &'a JobFonts,
+    /// `None`: all nodes meet the same needs.
+    needs: Option<ByNeeds<'a>>,
     backlogged: &'a Backlogged,
     pools: BTreeMap<Fingerprint, u32>,
 }
@@ -35,7 +46,7 @@ impl<'a> Locality<'a> {
     pub(super) fn new(
         state: &'a State,
         inventories: &'a Inventories,
-        fonts: &'a JobFonts,
+        needs: Option<ByNeeds<'a>>,
         backlogged: &'a Backlogged,
         slots: &[FreeSlots],
     ) -> Self {
@@ -46,7 +57,7 @@ impl<'a> Locality<'a> {
         Self {
             state,
             inventories,
-            fonts,
+            needs,
             backlogged,
             pools,
         }
@@ -81,11 +92,10 @@ impl<'a> Locality<'a> {
         slots: &[FreeSlots],
     ) -> impl Fn(&FreeSlots) -> bool + use<'a, 'b> {
         let fingerprint = fingerprint.filter(|_| job.is_bound(kind));
-        // The node that prepares a job decides its fingerprint, and so its fonts. After a failure, any node will do.
-        let best =
-            (kind == TaskKind::Prepare && fingerprint.is_none() && !failures.has_reported(kind))
-                .then(|| self.best_for_fonts(job, slots))
-                .flatten();
+        // The node that prepares a job decides its fingerprint, and so its encoders and fonts.
+        let best = (kind == TaskKind::Prepare && fingerprint.is_none())
+            .then(|| self.best_to_prepare(job, failures, slots))
+            .flatten();
         move |node| {
             node.fits(fingerprint)
                 && best.as_ref().is_none_or(|best| best.contains(&node.node))
@@ -117,19 +127,48 @@ impl<'a> Locality<'a> {
             .missing_bytes(assets.map(|asset| &asset.object))
     }
 
-    /// The nodes, busy or not, that lack the fewest of the job's fonts; none while its fonts are unknown. `None`: all
-    /// nodes have the same fonts.
-    fn best_for_fonts(&self, job: &Job, slots: &[FreeSlots]) -> Option<BTreeSet<NodeId>> {
-        self.inventories.font_reader()?;
-        let Some(Some(families)) = self.fonts.get(&job.id) else {
+    /// The nodes, busy or not, that lack the least of the job's needs, outside a fingerprint that it has left. There
+    /// are none while its needs are unknown, or a node that has not announced itself may be better. `None`: all.
+    fn best_to_prepare(
+        &self,
+        job: &Job,
+        failures: &Failures,
+        slots: &[FreeSlots],
+    ) -> Option<BTreeSet<NodeId>> {
+        let left = self.state.setbacks(job.id).and_then(Setbacks::left);
+        if left.is_none() && self.needs.is_none() {
+            return None;
+        }
+        let mut nodes: Vec<_> = slots.iter().filter(|node| node.can_render).collect();
+        if nodes.iter().any(|node| Some(node.fingerprint) != left) {
+            nodes.retain(|node| Some(node.fingerprint) != left);
+        }
+        let Some(ByNeeds { jobs, absent }) = &self.needs else {
+            return Some(nodes.iter().map(|node| node.node).collect());
+        };
+        let Some(Some(needs)) = jobs.get(&job.id) else {
             return Some(BTreeSet::new());
         };
-        let mut by_missing: BTreeMap<usize, BTreeSet<NodeId>> = BTreeMap::new();
-        for node in slots.iter().filter(|node| node.can_render) {
-            let missing = self.inventories.of(node.node).missing_fonts(families);
-            by_missing.entry(missing).or_default().insert(node.node);
+        // The only node with its fonts may be the one that fails it.
+        let ignores_fonts = failures.has_reported(TaskKind::Prepare) && left.is_none();
+        let announced = nodes.iter().filter(|node| !node.is_unannounced);
+        let absent = absent.iter().filter(|node| Some(node.fingerprint) != left);
+        let mut by_lack: BTreeMap<Lack, BTreeSet<NodeId>> = BTreeMap::new();
+        for node in announced
+            .map(|node| node.node)
+            .chain(absent.map(|node| node.id))
+        {
+            let mut lack = self.inventories.of(node).lack(needs);
+            if ignores_fonts {
+                lack.fonts = 0;
+            }
+            by_lack.entry(lack).or_default().insert(node);
         }
-        by_missing.into_values().next()
+        let is_settled = nodes.iter().all(|node| !node.is_unannounced);
+        let best = by_lack
+            .pop_first()
+            .filter(|(lack, _)| is_settled || *lack == Lack::default());
+        Some(best.map(|(_, nodes)| nodes).unwrap_or_default())
     }
 }
 
@@ -164,19 +203,60 @@ impl SchedulerCore {
         backlogged
     }
 
-    /// The requests whose fonts are to be read now. They count as being read from here on.
-    pub(super) fn fonts_to_read(&mut self, state: &State) -> Vec<(JobId, ObjectRef)> {
-        let upcoming = state
-            .queues
-            .begun()
-            .chain(state.queues.ready(FONT_READ_AHEAD));
-        let mut known = std::mem::take(&mut self.job_fonts);
+    /// `None`: all nodes meet the same needs. `slots` are the nodes that take work.
+    pub(super) fn by_needs<'a>(
+        &'a self,
+        state: &'a State,
+        slots: &[FreeSlots],
+        now: Instant,
+    ) -> Option<ByNeeds<'a>> {
+        if !self.places_by_needs(state, now) {
+            return None;
+        }
+        let present: BTreeSet<NodeId> = slots.iter().map(|node| node.node).collect();
+        let is_recent = |node: NodeId| {
+            let last_poll = self
+                .nodes
+                .get(&node)
+                .map_or(self.started, |facts| facts.last_poll);
+            now.saturating_duration_since(last_poll) <= self.timings.fingerprint_gone
+        };
+        let absent = state.nodes.values().filter(|node| {
+            node.state == NodeState::Ready && !present.contains(&node.id) && is_recent(node.id)
+        });
+        Some(ByNeeds {
+            jobs: &self.job_needs,
+            absent: absent.collect(),
+        })
+    }
+
+    /// Whether nodes differ in their fonts or encoders, or may: both are a part of the fingerprint.
+    fn places_by_needs(&self, state: &State, now: Instant) -> bool {
+        let ready = || {
+            state
+                .nodes
+                .values()
+                .filter(|node| node.state == NodeState::Ready)
+        };
+        let may_differ = || {
+            let first = ready().next().map(|node| node.fingerprint);
+            ready().any(|node| Some(node.fingerprint) != first)
+                && ready().any(|node| self.is_unannounced(node.id, now))
+        };
+        self.inventories.reader().is_some() && (self.inventories.differ() || may_differ())
+    }
+
+    /// The requests whose needs are to be read now. They count as being read from here on.
+    pub(super) fn needs_to_read(&mut self, state: &State, now: Instant) -> Vec<(JobId, ObjectRef)> {
+        let mut known = std::mem::take(&mut self.job_needs);
         let mut unread = Vec::new();
-        for job in upcoming
-            .filter_map(|id| state.jobs.get(&id))
-            .filter(|job| job.plan.is_none())
-        {
-            self.job_fonts.entry(job.id).or_insert_with(|| {
+        if !self.places_by_needs(state, now) {
+            return unread;
+        }
+        // A planned job may have to leave its fingerprint.
+        let upcoming = state.queues.begun().chain(state.queues.ready(READ_AHEAD));
+        for job in upcoming.filter_map(|id| state.jobs.get(&id)) {
+            self.job_needs.entry(job.id).or_insert_with(|| {
                 known.remove(&job.id).unwrap_or_else(|| {
                     unread.push((job.id, job.request.clone()));
                     None
@@ -186,8 +266,8 @@ impl SchedulerCore {
         unread
     }
 
-    pub(super) fn fonts_read(&mut self, job: JobId, families: BTreeSet<String>) {
-        self.job_fonts.insert(job, Some(families));
+    pub(super) fn needs_read(&mut self, job: JobId, needs: Needs) {
+        self.job_needs.insert(job, Some(needs));
         self.wake();
     }
 }

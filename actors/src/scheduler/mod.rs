@@ -28,7 +28,7 @@ mod spread;
 mod tests;
 mod transfers;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -42,7 +42,7 @@ use tokio::task::JoinSet;
 use self::core::SchedulerCore;
 use self::facts::Ticket;
 use crate::config::Timings;
-use crate::inventory::Inventories;
+use crate::inventory::{Inventories, Needs};
 use crate::live::LiveFacts;
 use crate::mailbox::{Mailbox, Probe};
 use crate::poll::{Poll, PollError, PollReply};
@@ -61,8 +61,8 @@ pub(crate) enum SchedulerMsg {
     Applied,
     /// What came of the round in flight.
     Settled(Result<RoundOutcome, ProposeError>),
-    /// The font families that a job's request names.
-    FontsRead(JobId, BTreeSet<String>),
+    /// What a job's request needs of its nodes.
+    NeedsRead(JobId, Needs),
     /// Time has passed.
     Tick,
     /// Asks what an operator would see.
@@ -144,7 +144,7 @@ impl Actor for SchedulerActor {
             SchedulerMsg::Poll(poll, reply) => state.accept(&poll, reply),
             SchedulerMsg::Applied => state.core.wake(),
             SchedulerMsg::Settled(outcome) => state.settle(outcome),
-            SchedulerMsg::FontsRead(job, families) => state.core.fonts_read(job, families),
+            SchedulerMsg::NeedsRead(job, needs) => state.core.needs_read(job, needs),
             SchedulerMsg::Tick => {}
             SchedulerMsg::Look(reply) => {
                 // Fails only if the caller has stopped waiting.
@@ -190,7 +190,7 @@ impl SchedulerState {
         self.core.begin_turn(now);
         let applied = self.args.coordinator.state();
         if self.core.wants_round(now) {
-            self.read_fonts(&applied, myself);
+            self.read_needs(&applied, now, myself);
             let times = self.args.clock.times();
             if let Some(round) = self
                 .core
@@ -220,17 +220,17 @@ impl SchedulerState {
         self.publish(now);
     }
 
-    /// While nodes differ in their fonts, finds out which ones the next jobs need.
-    fn read_fonts(&mut self, applied: &State, myself: &ActorRef<SchedulerMsg>) {
-        let Some(reader) = self.args.inventories.font_reader() else {
+    /// While nodes may differ in their fonts or encoders, finds out which ones the next jobs need.
+    fn read_needs(&mut self, applied: &State, now: Instant, myself: &ActorRef<SchedulerMsg>) {
+        let Some(reader) = self.args.inventories.reader() else {
             return;
         };
-        for (job, request) in self.core.fonts_to_read(applied) {
+        for (job, request) in self.core.needs_to_read(applied, now) {
             let reading = tokio::time::timeout(self.args.timings.propose, reader(request));
             let myself = myself.clone();
             self.tasks.spawn(async move {
                 // Fails only when the scheduler has stopped.
-                let _ = myself.cast(SchedulerMsg::FontsRead(
+                let _ = myself.cast(SchedulerMsg::NeedsRead(
                     job,
                     reading.await.unwrap_or_default(),
                 ));

@@ -2,6 +2,7 @@
 
 mod farm;
 mod faults;
+mod fingerprints;
 mod gone;
 mod locality;
 mod losses;

@@ -91,6 +91,13 @@ pub(super) fn missing() -> Vec<&'static str> {
         .collect()
 }
 
+/// Whether the registry has all these elements. It loads no plugin.
+pub(super) fn has_all(names: impl IntoIterator<Item = &'static str>) -> bool {
+    names
+        .into_iter()
+        .all(|name| gst::ElementFactory::find(name).is_some())
+}
+
 /// Removes every element that is not on the list from this process's registry, and all type
 /// finders: elements are only plugged by name.
 pub(super) fn forget_others() -> Result<(), MediaError> {

@@ -44,7 +44,7 @@ mod upright;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use framelane_model::output::{Container, VideoCodec};
+use framelane_model::output::{Container, SoundCodec, VideoCodec};
 use framelane_model::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
@@ -455,6 +455,17 @@ impl MediaEngine for GstEngine {
                     .all(|loaded| loaded.row.codec != *codec)
             })
             .collect()
+    }
+
+    fn missing_encoders(&self) -> Vec<&'static str> {
+        let is_selected = |codec| {
+            self.encoders
+                .iter()
+                .any(|encoder| encoder.row.codec == codec)
+        };
+        let video = encoders::uninstalled().filter(|codec| !is_selected(*codec));
+        let audio = sound_writer::uninstalled().map(SoundCodec::name);
+        video.map(VideoCodec::name).chain(audio).collect()
     }
 
     fn fingerprint(&self) -> String {

@@ -68,15 +68,25 @@ impl SoundWriter {
     }
 }
 
+/// The encoder and the parser of each compressed codec.
+const ELEMENTS: [(SoundCodec, [&str; 2]); 3] = [
+    (SoundCodec::Aac, ["avenc_aac", "aacparse"]),
+    (SoundCodec::Opus, ["opusenc", "opusparse"]),
+    (SoundCodec::Mp3, ["lamemp3enc", "mpegaudioparse"]),
+];
+
 /// The audio codecs that this installation cannot encode, and why.
 pub(super) fn unavailable() -> impl Iterator<Item = (&'static str, MediaError)> {
-    [
-        ("aac", SoundCodec::Aac),
-        ("opus", SoundCodec::Opus),
-        ("mp3", SoundCodec::Mp3),
-    ]
-    .into_iter()
-    .filter_map(|(name, codec)| Some((name, coders(codec, 192).err()?)))
+    ELEMENTS
+        .into_iter()
+        .filter_map(|(codec, _)| Some((codec.name(), coders(codec, 192).err()?)))
+}
+
+/// The audio codecs of which this installation lacks an element.
+pub(super) fn uninstalled() -> impl Iterator<Item = SoundCodec> {
+    ELEMENTS
+        .into_iter()
+        .filter_map(|(codec, elements)| (!super::init::has_all(elements)).then_some(codec))
 }
 
 /// The elements that encode a codec and describe it to the muxer.

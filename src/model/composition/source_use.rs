@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Composition, Element, ElementKind};
+use crate::output::{SoundCodec, VideoCodec};
 
 /// One distinct file, at the place that names it first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +67,14 @@ impl Composition {
             }
         }
         families
+    }
+
+    /// The names of the codecs that its output may need an encoder for.
+    #[doc(hidden)]
+    pub fn output_codecs(&self) -> impl Iterator<Item = &'static str> {
+        let video = self.coding().codec.map(VideoCodec::name);
+        let audio = self.output_format.facts().sound.map(SoundCodec::name);
+        video.into_iter().chain(audio)
     }
 
     /// The distinct files: pictures, sound, tables and captions in order of first use, then fonts in order of first use.

@@ -171,6 +171,20 @@ impl VideoCodec {
     }
 }
 
+impl SoundCodec {
+    /// Its name for operators.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Aac => "aac",
+            Self::Opus => "opus",
+            Self::Mp3 => "mp3",
+            Self::Pcm => "pcm",
+        }
+    }
+}
+
 /// How the pictures of a segment are coded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Coding {

@@ -92,6 +92,9 @@ pub struct Examination {
     pub facts: RenderFacts,
     #[serde(default)]
     pub codecs: NodeCodecs,
+    /// The names of the output codecs that the node cannot encode.
+    #[serde(default)]
+    pub missing_encoders: Vec<String>,
 }
 
 impl Examination {
@@ -147,6 +150,12 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         && backend == Backend::Cpu
         && !tools.settings().has_hardware_codecs()
         && engine.is_ok();
+    let usable = engine
+        .clone()
+        .ok()
+        .and_then(|engine| codecs.apply(engine).ok());
+    let missing_encoders = usable.map_or_else(Vec::new, |engine| engine.missing_encoders());
+    let missing_encoders: Vec<String> = missing_encoders.into_iter().map(str::to_owned).collect();
     let media = engine.map_or_else(|message| message, |engine| engine.fingerprint());
     if tools.settings().has_hardware_codecs() {
         // Their output is not reproducible.
@@ -167,9 +176,17 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
         gpus: Vec::new(),
         warnings: codecs.warnings(),
     };
+    // The scheduler relies on nodes of one fingerprint having the same encoders.
+    for codec in &missing_encoders {
+        facts.media.push_str(&format!("; no {codec} encoder"));
+    }
     if skips_golden {
         facts.fingerprint = facts.digest();
-        return Ok(Examination { facts, codecs });
+        return Ok(Examination {
+            facts,
+            codecs,
+            missing_encoders,
+        });
     }
     // The second trial of a card, which has this limit, need not compile the shaders again.
     if backend == Backend::Gpu && tools.settings().address_space == 0 {
@@ -198,7 +215,11 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
     facts.libraries = libraries::of_this_process(memory).context(libraries::FAILURE)?;
     facts.paths = libraries::paths_of_this_process().context(libraries::FAILURE)?;
     facts.fingerprint = facts.digest();
-    Ok(Examination { facts, codecs })
+    Ok(Examination {
+        facts,
+        codecs,
+        missing_encoders,
+    })
 }
 
 /// The samples are hashed directly, because AAC in the golden render could hide a difference in their last bits.

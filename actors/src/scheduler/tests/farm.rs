@@ -10,6 +10,7 @@ use cluster::model::{
 use cluster::state::Job;
 
 use super::*;
+use crate::Needs;
 use crate::testkit::object;
 
 /// What becomes of a task that a node works on.
@@ -47,6 +48,8 @@ pub(super) struct Farm {
     pub(super) nodes: BTreeMap<u64, Node>,
     /// The segments of each job's plan, if it has more than one.
     pub(super) segments: BTreeMap<JobId, u64>,
+    /// What every job needs.
+    pub(super) needs: Needs,
     /// Seconds that a killed node takes to return.
     pub(super) restart: u64,
     pub(super) kills: u32,
@@ -64,6 +67,7 @@ impl Farm {
             bench: Bench::new(newest()),
             nodes: BTreeMap::new(),
             segments: BTreeMap::new(),
+            needs: Needs::default(),
             restart: 3,
             kills: 0,
             granted: Vec::new(),
@@ -220,6 +224,13 @@ impl Farm {
                 ..poll(*id, node.slots.saturating_sub(busy), &[])
             };
             tickets.insert(self.bench.send(&poll), *id);
+        }
+        for (job, _) in self
+            .bench
+            .core
+            .needs_to_read(&self.bench.state, self.bench.now)
+        {
+            self.bench.core.needs_read(job, self.needs.clone());
         }
         self.bench.round();
         for (ticket, reply) in self.bench.answers() {

@@ -3,7 +3,7 @@
 use futures::FutureExt as _;
 
 use super::*;
-use crate::Inventory;
+use crate::{Inventory, Needs};
 
 #[test]
 fn a_job_waits_for_the_node_that_has_its_font() {
@@ -27,10 +27,14 @@ fn a_job_waits_for_the_node_that_has_its_font() {
         bench.apply(Command::SubmitJob(submission(JOB)));
         bench.send(&poll(1, 1, &[]));
         bench.send(&poll(2, 0, &[]));
-        assert_eq!(bench.core.fonts_to_read(&bench.state).len(), 1);
-        assert_eq!(bench.core.fonts_to_read(&bench.state), []);
+        assert_eq!(bench.core.needs_to_read(&bench.state, bench.now).len(), 1);
+        assert_eq!(bench.core.needs_to_read(&bench.state, bench.now), []);
         assert_eq!(bench.round(), None, "its fonts are not known yet");
-        bench.core.fonts_read(JOB, [family.to_owned()].into());
+        let needs = Needs {
+            fonts: [family.to_owned()].into(),
+            ..Needs::default()
+        };
+        bench.core.needs_read(JOB, needs);
         let while_busy = bench.round();
         bench.send(&poll(2, 1, &[]));
         let round = while_busy.or_else(|| bench.round()).unwrap();

@@ -14,7 +14,7 @@ use gstreamer as gst;
 use gstreamer::prelude::*;
 
 use super::super::{EncodeSettings, MediaError, VideoEncoder};
-use super::init::element;
+use super::init::{element, has_all};
 use super::property::set;
 use framelane_model::composition::time::FrameRate;
 use framelane_model::output::{Coding, VideoCodec};
@@ -73,12 +73,15 @@ pub(super) fn revisions() -> String {
 
 /// The elements that all encoders are made of.
 pub(super) fn elements() -> impl Iterator<Item = &'static str> {
-    let parts = |encoder: &Encoder| {
-        [Some(encoder.element), encoder.parser, Some(encoder.muxer)]
-            .into_iter()
-            .flatten()
-    };
-    ALL.iter().flat_map(parts)
+    ALL.iter().flat_map(Encoder::element_names)
+}
+
+/// The video codecs of which this installation lacks an element.
+pub(super) fn uninstalled() -> impl Iterator<Item = VideoCodec> {
+    let lacking = ALL
+        .iter()
+        .filter(|encoder| !has_all(encoder.element_names()));
+    lacking.map(|encoder| encoder.codec)
 }
 
 /// The video codecs that this installation cannot encode, and why.
@@ -88,6 +91,12 @@ pub(super) fn unavailable() -> impl Iterator<Item = (&'static str, MediaError)> 
 }
 
 impl Encoder {
+    fn element_names(&self) -> impl Iterator<Item = &'static str> {
+        [Some(self.element), self.parser, Some(self.muxer)]
+            .into_iter()
+            .flatten()
+    }
+
     /// Settings that every encoder must support.
     pub(super) fn trial_settings(&self) -> Result<EncodeSettings, MediaError> {
         Ok(EncodeSettings {
