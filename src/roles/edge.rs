@@ -2,6 +2,7 @@
 //! the state has.
 
 mod listener;
+pub(super) mod node_differences;
 mod observer;
 mod secrets;
 

@@ -18,6 +18,7 @@ use cluster::model::{LogTime, NodeInfo, NodeState, Roles};
 
 use self::golden::GoldenWorker;
 use self::shared_self_test::SharedSelfTest;
+use super::edge::node_differences::private_networks;
 use super::{composition_limits, storage};
 use crate::media::CodecSelection;
 use crate::plan::CutSettings;
@@ -205,6 +206,7 @@ impl Workers {
                     .missing_encoders
                     .iter()
                     .map(|codec| format!("{}{codec}", actors::Inventory::MISSING_ENCODER))
+                    .chain([private_networks(settings.media.allow_private_networks)])
                     .collect(),
                 has_overflow_slot: settings.render.overflow_slot,
                 ..actors::Inventory::default()

@@ -191,6 +191,7 @@ export type Node = {
   address: string;
   backend?: string | null;
   cache_bytes: number;
+  capabilities: string[];
   gpu: string;
   id: number;
   lease_expires_in_ms?: number | null;

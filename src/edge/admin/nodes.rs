@@ -37,7 +37,9 @@ pub(crate) struct NodeBody {
     speech_model: Option<String>,
     /// Font families that another live node has and this one lacks.
     missing_fonts: Vec<String>,
-    /// Problems found at startup, such as an unusable GPU.
+    /// What the node announces, such as its voices, or `missing-encoder:h264`.
+    capabilities: Vec<String>,
+    /// Problems such as an unusable GPU, a failed golden render or a setting that differs from other nodes.
     warnings: Vec<String>,
     /// Roles: any of `edge`, `coordinator` and `render`.
     roles: Vec<&'static str>,
@@ -229,6 +231,7 @@ fn describe(node: &NodeInfo, sight: Option<NodeSight>, details: Option<&NodeDeta
             .map(|node| node.speech_model.clone())
             .filter(|name| !name.is_empty()),
         missing_fonts: details.map_or_else(Vec::new, |node| node.missing_fonts.clone()),
+        capabilities: details.map_or_else(Vec::new, |node| node.capabilities.clone()),
         warnings: details.map_or_else(Vec::new, |node| node.warnings.clone()),
         roles: roles
             .into_iter()

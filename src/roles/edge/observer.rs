@@ -1,6 +1,6 @@
 //! What the edge may see of this process: the actors and the raft group, in the edge's types.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use futures::future::BoxFuture;
 use serde_json::json;
 use tokio::sync::broadcast;
 
+use super::node_differences::Fleet;
 use crate::edge::{
     ActorBody, NodeDetails, NodeHealth, NodeSight, ObservedProgress, Observer, RaftBody,
 };
@@ -209,9 +210,10 @@ pub(crate) fn node_details(actors: &actors::Observer) -> BTreeMap<u64, NodeDetai
         .filter(|(inventory, _)| !inventory.name.is_empty())
         .collect();
     let live = nodes.iter().filter(|(_, node)| node.health != Health::Dead);
-    let fonts: BTreeSet<String> = live
-        .flat_map(|(inventory, _)| inventory.fonts.iter().cloned())
+    let live: Vec<_> = live
+        .map(|(inventory, node)| (node.id, &**inventory))
         .collect();
+    let fleet = Fleet::of(&live);
     let details = nodes.iter().map(|(inventory, node)| {
         let services = inventory
             .services
@@ -223,10 +225,10 @@ pub(crate) fn node_details(actors: &actors::Observer) -> BTreeMap<u64, NodeDetai
             outages: outages.collect(),
             name: inventory.name.clone(),
             backend: inventory.backend.clone(),
-            warnings: inventory.warnings.clone(),
+            warnings: fleet.warnings(inventory),
             speech_model: inventory.speech_model.clone(),
             capabilities: inventory.capabilities.iter().cloned().collect(),
-            missing_fonts: fonts.difference(&inventory.fonts).cloned().collect(),
+            missing_fonts: fleet.missing_fonts(inventory),
         };
         (node.id.0, details)
     });
