@@ -32,6 +32,8 @@ pub(super) struct RenderProgress {
     is_plain: bool,
     /// The last quarter that a plain line reported.
     quarter: u64,
+    /// The last `waiting_reason` that a plain line reported.
+    reason: String,
 }
 
 impl RenderProgress {
@@ -45,6 +47,7 @@ impl RenderProgress {
             bar,
             is_plain,
             quarter: 0,
+            reason: String::new(),
         }
     }
 
@@ -53,10 +56,17 @@ impl RenderProgress {
             ["done", "total"].map(|field| render["frames"][field].as_u64().unwrap_or(0));
         self.bar.set_length(total);
         self.bar.set_position(done);
-        self.bar.set_message(match render["eta_seconds"].as_f64() {
-            Some(eta) => format!("{:.1} fps, {eta:.0} s left", self.bar.per_sec()),
-            None => render["status"].as_str().unwrap_or_default().to_owned(),
-        });
+        let reason = render["waiting_reason"].as_str();
+        self.bar
+            .set_message(match (reason, render["eta_seconds"].as_f64()) {
+                (Some(reason), _) => format!("waiting: {reason}"),
+                (None, Some(eta)) => format!("{:.1} fps, {eta:.0} s left", self.bar.per_sec()),
+                (None, None) => render["status"].as_str().unwrap_or_default().to_owned(),
+            });
+        if let Some(reason) = reason.filter(|reason| self.is_plain && *reason != self.reason) {
+            reason.clone_into(&mut self.reason);
+            errln!("waiting: {reason}");
+        }
         let quarter = done.saturating_mul(4) / total.max(1);
         if self.is_plain && quarter > self.quarter {
             self.quarter = quarter;

@@ -37,8 +37,9 @@ pub(super) async fn run(api: &Api, task_type: &str, body: &Value) -> anyhow::Res
         }
         bar.set_position(task["progress_percent"].as_u64().unwrap_or(0));
         bar.set_message(
-            task["progress_stage"]
+            task["waiting_reason"]
                 .as_str()
+                .or(task["progress_stage"].as_str())
                 .unwrap_or_default()
                 .to_owned(),
         );

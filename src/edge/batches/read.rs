@@ -53,7 +53,8 @@ pub(crate) struct BatchBody {
     progress: f64,
     /// Why the next row is not submitted yet: `first_row`, `capacity`, `earlier_batch`, `speech_provider`,
     /// `quota_exceeded`, `queue_full`, `storage_full` or `suspended`.
-    /// `provider_unavailable` or `provider_rate_limited` while a speech provider refuses the calls of its rows.
+    /// `provider_unavailable` or `provider_rate_limited` while a speech provider refuses the calls of its rows, and
+    /// `source_unavailable` while an origin refuses their downloads.
     waiting_reason: Option<String>,
     /// Row counts.
     rows: CountsBody,
