@@ -51,6 +51,7 @@ pub mod network;
 pub mod node;
 pub mod origin;
 pub mod peaks;
+pub mod plugins;
 pub mod process;
 pub mod provider;
 pub mod proxy;

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
@@ -49,8 +49,50 @@ pub enum Trouble {
     },
 }
 
+/// A limit on the requests for all paths.
+#[derive(Debug, Clone, Copy)]
+pub struct RateLimit {
+    /// Requests that are served in each window.
+    pub requests: u32,
+    /// The length of a window.
+    pub window: Duration,
+    /// The status of the others.
+    pub status: u16,
+    /// Whether their responses name the window's end in `Retry-After`.
+    pub has_retry_after: bool,
+}
+
+#[derive(Debug)]
+struct Window {
+    limit: RateLimit,
+    start: Instant,
+    served: u32,
+}
+
+impl Window {
+    /// The status and the headers with which the next request is refused, if it is.
+    fn refusal(&mut self) -> Option<(u16, String)> {
+        if self.start.elapsed() >= self.limit.window {
+            self.start = Instant::now();
+            self.served = 0;
+        }
+        if self.served < self.limit.requests {
+            self.served += 1;
+            return None;
+        }
+        let mut headers = "Content-Length: 0\r\n".to_owned();
+        if self.limit.has_retry_after {
+            let left = self.limit.window.saturating_sub(self.start.elapsed());
+            headers += &format!("Retry-After: {}\r\n", left.as_secs_f64().ceil());
+        }
+        Some((self.limit.status, headers))
+    }
+}
+
 #[derive(Debug, Default)]
 struct Shared {
+    window: Option<Window>,
+    refused: u32,
     troubles: HashMap<String, Trouble>,
     requests: HashMap<String, u32>,
     bytes_sent: u64,
@@ -126,6 +168,24 @@ impl Origin {
         shared.troubles.insert(format!("/{name}"), trouble);
     }
 
+    /// From now on, it keeps to `limit`, or to none.
+    pub fn limit(&self, limit: Option<RateLimit>) {
+        let mut shared = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
+        shared.window = limit.map(|limit| Window {
+            limit,
+            start: Instant::now(),
+            served: 0,
+        });
+    }
+
+    /// The requests that its limits have refused.
+    pub fn refused(&self) -> u32 {
+        self.shared
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .refused
+    }
+
     /// The address of a file that is served with a strong `ETag`.
     pub fn tagged_url(&self, name: &str) -> String {
         format!("{}?etag", self.url(name))
@@ -139,7 +199,7 @@ impl Origin {
             .bytes_sent
     }
 
-    /// How often `name` was asked for.
+    /// How often `name` was asked for, within its limits.
     pub fn requests(&self, name: &str) -> u32 {
         let shared = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
         shared
@@ -204,6 +264,16 @@ fn parse_range(value: &str) -> Option<(u64, Option<u64>)> {
 async fn serve(stream: TcpStream, root: &Path, shared: &Mutex<Shared>) -> Result<()> {
     let mut reader = BufReader::new(stream);
     while let Some(mut request) = read_request(&mut reader).await? {
+        let refusal = {
+            let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let refusal = shared.window.as_mut().and_then(Window::refusal);
+            shared.refused += u32::from(refusal.is_some());
+            refusal
+        };
+        if let Some((status, headers)) = refusal {
+            send_head(reader.get_mut(), status, &headers).await?;
+            continue;
+        }
         let trouble = {
             let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
             let count = shared.requests.entry(request.path.clone()).or_default();

@@ -52,6 +52,7 @@ mod nginx;
 mod nvidia;
 mod observe;
 mod one_shot;
+mod other_faults;
 mod pictures;
 mod probe;
 mod proofs;

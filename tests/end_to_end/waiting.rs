@@ -59,13 +59,21 @@ async fn operators_see_why_a_render_waits() -> Result<()> {
     let turn = shared_turn().await?;
     let origin = turn.bench.origin().await?;
     tokio::fs::write(turn.bench.file("later.png"), "").await?;
-    origin.trouble("later.png", Trouble::Status(503));
+    origin.trouble("later.png", Trouble::Status(500));
+    origin.trouble("busy.png", Trouble::Status(503));
 
     let all = node().slots(1).segment_frames(600).start().await?;
     let api = all.api()?;
     let source = Client::open(api.clone()).pending_source().await?;
     waits(&all, &with_image(&source), "upload_pending").await?;
     waits(&all, &with_image(&origin.url("later.png")), "retry_delay").await?;
+    let busy = waits(
+        &all,
+        &with_image(&origin.url("busy.png")),
+        "source_unavailable",
+    )
+    .await?;
+    api.cancel(&busy).await?;
     let long = api.submit(&plain_for("long", 3000)).await?;
     api.progressed(&long, 0.0001, TIMEOUT).await?;
     let id = waits(&all, &plain("behind it"), "no_slot").await?;
