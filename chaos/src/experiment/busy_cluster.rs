@@ -101,7 +101,7 @@ pub(super) struct BusyCluster {
     joined: BTreeMap<PathBuf, u64>,
     origin: Origin,
     /// The last field, so that processes and mounted disks are gone when it is removed.
-    _place: TempDir,
+    place: TempDir,
 }
 
 impl BusyCluster {
@@ -175,7 +175,7 @@ impl BusyCluster {
             works: Vec::new(),
             joined: BTreeMap::new(),
             origin,
-            _place: place,
+            place,
         };
         busy.begin(intensity).await?;
         if surroundings == Surroundings::Bucket {
@@ -234,6 +234,11 @@ impl BusyCluster {
             self.render_reference(&Work { name, ..work }).await?;
         }
         Ok(())
+    }
+
+    /// A directory that lasts as long as its processes.
+    pub(super) fn place(&self) -> &Path {
+        self.place.path()
     }
 
     /// Which of the coordinators leads.

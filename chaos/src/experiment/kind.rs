@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::busy_cluster::{BusyCluster, Intensity};
 use super::surroundings::Surroundings;
 use super::{
-    autoscaling, bad_nodes, batches, connections, coordinators, members, narration, partitions,
-    processes, render_nodes, store,
+    autoscaling, bad_nodes, batches, connections, coordinators, members, mixed_faults, narration,
+    partitions, processes, render_nodes, store,
 };
 
 /// What is done in each run.
@@ -32,6 +32,8 @@ pub enum Experiment {
     NodeBroken,
     /// No worker has the memory for a composition: it fails after three attempts, and costs no node its work.
     Poison,
+    /// An origin limits its rate, a node lacks an encoder, and a render kills its node: only that render fails.
+    MixedFaults,
     /// The disk of the leading coordinator is filled by somebody else: another one leads.
     DiskFilled,
     /// A hundred clients submit under one key, and the leader is killed meanwhile.
@@ -121,6 +123,7 @@ impl Experiment {
             Self::ClockSwitched => Surroundings::Clocks,
             Self::DiskFilled => Surroundings::SmallDisks,
             Self::Poison => Surroundings::SmallWorkers,
+            Self::MixedFaults => Surroundings::Pods,
             Self::PowerCut => Surroundings::LossyDisk,
             Self::StoreFails => Surroundings::Bucket,
             Self::RedisLost => Surroundings::Redis,
@@ -168,6 +171,7 @@ impl Experiment {
             | Self::NodeSuspended
             | Self::OneKey
             | Self::Operator => 20,
+            Self::MixedFaults => 5,
             Self::Autoscaling => autoscaling::DRAIN_TIMEOUTS.len(),
             Self::StoreFails => store::WAYS,
             Self::BadConnections => connections::WAYS,
@@ -189,7 +193,7 @@ impl Experiment {
     /// before that, so that there are fewer of those that take long.
     pub(super) fn runs_per_cluster(self) -> usize {
         match self {
-            Self::Upgrade | Self::SecretChanged => 1,
+            Self::Upgrade | Self::SecretChanged | Self::MixedFaults => 1,
             Self::NodeKilled
             | Self::NodeSuspended
             | Self::NodeBroken
@@ -252,6 +256,7 @@ impl Experiment {
             Self::NodeSuspended => render_nodes::suspended(busy).await,
             Self::NodeBroken => bad_nodes::cannot_write(busy).await,
             Self::Poison => bad_nodes::poisoned(busy).await,
+            Self::MixedFaults => mixed_faults::run(busy, random).await,
             Self::SegmentDamaged => render_nodes::segment_damaged(busy, number).await,
             Self::Restarts => processes::restarted(busy).await,
             Self::Upgrade => processes::upgraded(busy).await,

@@ -11,6 +11,7 @@ mod coordinators;
 mod kind;
 mod load;
 mod members;
+mod mixed_faults;
 mod narration;
 mod operator;
 mod partitions;

@@ -41,6 +41,8 @@ pub(super) enum Surroundings {
     Proxies,
     /// Workers that may have little memory.
     SmallWorkers,
+    /// Nodes with two slots, whose workers may take more memory than their pod has.
+    Pods,
     /// A segment cache that no entry fits: every segment is looked up, and none is a hit that would lighten the load.
     CacheLookups,
     /// Processes of an earlier build.
@@ -99,6 +101,9 @@ impl Surroundings {
             .home_in(place);
         if self == Self::SmallWorkers {
             common = common.with("RENDER__WORKER_MEMORY", &"1GiB");
+        }
+        if self == Self::Pods {
+            common = common.slots(2).with("RENDER__WORKER_MEMORY", &"6GiB");
         }
         if self == Self::LossyDisk {
             let disk = facilities.disk.insert(LossyDisk::new(place)?);
