@@ -16,4 +16,4 @@ configMapGenerator:
 images:
   - name: framelane
     newName: registry.example.com/framelane
-    newTag: "0.1.4"
+    newTag: "0.1.5"
