@@ -68,18 +68,22 @@ pub(super) async fn poisoned(busy: &mut BusyCluster) -> Result<Effect> {
     let render = client.ended(&id, LIMIT).await?;
     ensure!(render["status"] == "failed", "it did not fail: {render}");
     let path = format!("/admin/v1/jobs/{id}");
-    let job = busy.load.admin().call("GET", &path, None).await?.body;
+    // The admin API may be on a server that has not applied the failure yet.
+    let job = loop {
+        let job = busy.load.admin().call("GET", &path, None).await?.body;
+        if job["status"] == "failed" {
+            break job;
+        }
+        ensure!(begun.elapsed() < LIMIT, "it is not shown as failed: {job}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    };
     let failures = list(&job["tasks"]).iter().map(|task| {
         let attempts = list(&task["attempts"]).iter();
         let ended_badly = |one: &&Value| one["outcome"] == "failed" || one["outcome"] == "lost";
         attempts.filter(ended_badly).count()
     });
     let most = failures.max().context("no tasks")?;
-    // The last one ends the render, whose tasks are shown as they were just before.
-    ensure!(
-        most == ATTEMPTS - 1,
-        "a task failed {most} times before the last: {job}"
-    );
+    ensure!(most == ATTEMPTS, "a task failed {most} times: {job}");
     for node in nodes(busy).await? {
         ensure!(node["state"] == "ready", "{node}");
     }
