@@ -104,22 +104,22 @@ test-long: ## the large forms of the simulation, the corpus and the property tes
 	@.ci/seeded $@ $$SRANDOM $(MAKE) --no-print-directory long-tests
 
 long-tests: $(CONSOLE_TOOLS)
-	@# This also builds framelane-speech, which the speech tests start: `--test main` alone does not.
+	@# This also builds framelane-speech, which the speech tests start: `--test end_to_end` alone does not.
 	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
-	FRAMELANE_CASES=500 $(TEST) --test main -- random:: media::splicing:: media::downloaded:: end_to_end::verdicts::
-	FRAMELANE_CASES=100 $(TEST) --test main -- recordings::jitter
+	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: media::splicing:: media::downloaded:: end_to_end::verdicts::
+	FRAMELANE_CASES=100 $(TEST) --test end_to_end -- recordings::jitter
 	FRAMELANE_CASES=300 $(TEST) --test template_memory
 	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::
-	$(TEST) --test main -- --ignored api::batch_archives::
-	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::edits:: --nocapture
-	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test main -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
-	FRAMELANE_CASES=500 $(TEST) --test main -- speech::voices::rows
+	$(TEST) --test api -- --ignored api::batch_archives::
+	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::edits:: --nocapture
+	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
+	FRAMELANE_CASES=500 $(TEST) --test end_to_end -- speech::voices::rows
 	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store
 	.ci/vulkan
 	.ci/setup portraits
-	$(TEST) --test main -- speech::portraits speech::engine --ignored
+	$(TEST) --test end_to_end -- speech::portraits speech::engine --ignored
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, Cargo profiles, links, stale mutants and unreachable tests
@@ -142,7 +142,7 @@ test-arm64: ## cross-compile for AArch64, and compare it with x86-64 under QEMU 
 	.ci/arm64/cargo build --locked --workspace --bin framelane --bin framelane-speech --test main --test catalogue
 	.ci/arm64/cargo test --locked -p shaders
 	.ci/arm64/cargo test --locked --workspace --test main --test catalogue --no-fail-fast -- \
-	golden:: motions:: transitions:: values:: captions:: graphics:: --skip end_to_end::
+	golden:: motions:: transitions:: values:: captions:: graphics::
 	.ci/arm64/compare "$(or $(FRAMELANE_BINARY),$(BIN)/framelane)"
 	@echo "make test-arm64: ok"
 

@@ -15,8 +15,8 @@ use framelane::scene::Scene;
 use serde_json::{Map, Value, json};
 use shaders::cpu::simd::with_baseline;
 
-use crate::shortcuts::samples;
 use crate::support::backends::each_backend;
+use crate::support::footage::samples;
 use crate::support::golden::{Pixels, drawn, staged_at};
 
 /// Compositions where nothing else is asked for.

@@ -10,8 +10,6 @@ from pathlib import Path
 
 CARGO_TEST = ["cargo", "test", "--workspace", "--locked"]
 END_TO_END = "end_to_end"
-# Modules of tests/main.rs that are suites. The others stay together, because they share compiled GPU pipelines.
-MODULES = {END_TO_END, "api", "media", "store"}
 
 
 @dataclass
@@ -51,8 +49,8 @@ def list_tests(program: Suite, *options: str) -> set[str]:
 def divide(program: Suite, tests: set[str]) -> Iterator[Suite]:
     groups: dict[str, list[str]] = {}
     for test in sorted(tests):
-        module = test.split("::")[0]
-        name = module if program.name == "main" and module in MODULES else program.name
+        # Each of this program's modules is a suite.
+        name = test.split("::")[0] if program.name == "media" else program.name
         groups.setdefault(name, []).append(test)
     for name, members in groups.items():
         yield Suite(name, program.command, program.directory, members, program.is_unit)

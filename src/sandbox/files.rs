@@ -252,6 +252,7 @@ fn devices() -> Vec<PathBuf> {
 
 #[cfg(test)]
 #[path = "../../tests/support/skip.rs"]
+#[expect(unreachable_pub, reason = "it is public in `test-support`")]
 mod skip;
 
 #[cfg(test)]

@@ -10,8 +10,8 @@ use chaos::peaks::Peaks;
 use serde_json::{Value, json};
 
 use super::observe::metric;
-use crate::shortcuts::{MAX_BLOCK_SHIFT, MIN_PSNR, errors};
 use crate::support::clips::ffmpeg;
+use crate::support::footage::{MAX_BLOCK_SHIFT, MIN_PSNR, errors};
 use crate::support::server::{node, shared_turn};
 
 const FRAMES: usize = 6;

@@ -5,8 +5,8 @@ use framelane::render::{Graph, reference};
 use serde_json::{Value, json};
 
 use super::{canvas, frame, on_all_backends, shape, with};
-use crate::shortcuts::samples;
 use crate::support::backends::each_backend;
+use crate::support::footage::samples;
 use crate::support::golden::{Pixels, drawn, staged_at};
 
 const MODES: [&str; 4] = ["alpha", "luminance", "alpha_inverted", "luminance_inverted"];

@@ -432,7 +432,7 @@ fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
     let video = engine.probe(&file).unwrap().video.unwrap();
     let mut whole = engine.open(&file, &video, 0).unwrap();
     let frames: Vec<_> = (0..240)
-        .map(|index| crate::shortcuts::samples(&whole.frame(index).unwrap()))
+        .map(|index| crate::support::footage::samples(&whole.frame(index).unwrap()))
         .collect();
     let is_wrong = |first: &u64| {
         let readers = [
@@ -441,7 +441,8 @@ fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
         ];
         readers.into_iter().map(Result::unwrap).any(|mut reader| {
             (*first..first + 2).any(|index| {
-                crate::shortcuts::samples(&reader.frame(index).unwrap()) != frames[index as usize]
+                crate::support::footage::samples(&reader.frame(index).unwrap())
+                    != frames[index as usize]
                     || reader.is_damaged()
             })
         })

@@ -8,9 +8,9 @@ use framelane::render::{Graph, Picture, video_window};
 use serde_json::{Value, json};
 
 use crate::media::engine;
-use crate::shortcuts::{errors, samples};
 use crate::support::backends::on_gpu;
 use crate::support::clips::ffmpeg;
+use crate::support::footage::{errors, samples};
 use crate::support::golden::staged_at;
 
 const TRANSFERS: [&str; 2] = ["arib-std-b67", "smpte2084"];

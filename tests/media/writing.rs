@@ -205,7 +205,7 @@ fn sliced_threads_give_the_same_bytes_every_time() {
             let format = PixelFormat::I420(YuvColor::OUTPUT);
             sink.push(&Frame {
                 format,
-                ..crate::shortcuts::footage(name)
+                ..crate::support::footage::footage(name)
             })
             .unwrap();
         }

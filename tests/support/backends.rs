@@ -6,17 +6,18 @@ use framelane::render::cpu::CpuCompositor;
 use framelane::render::{RenderError, gpu::GpuCompositor};
 
 /// Runs `test` on the CPU and on the GPU, without shortcuts.
-pub(crate) fn each_backend(mut test: impl FnMut(&mut dyn Compositor)) {
+pub fn each_backend(mut test: impl FnMut(&mut dyn Compositor)) {
     test(&mut CpuCompositor::new(u64::MAX));
     on_gpu(false, test);
 }
 
+/// Does nothing in a build without the GPU backend.
 #[cfg(not(feature = "gpu"))]
-pub(crate) fn on_gpu(_: bool, _: impl FnOnce(&mut dyn Compositor)) {}
+pub fn on_gpu(_: bool, _: impl FnOnce(&mut dyn Compositor)) {}
 
 /// Skips `test` on a machine without an adapter, unless `FRAMELANE_REQUIRE_GPU` is set.
 #[cfg(feature = "gpu")]
-pub(crate) fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
+pub fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
     use std::sync::{Mutex, OnceLock, PoisonError};
 
     static GPUS: [OnceLock<Result<Mutex<GpuCompositor>, RenderError>>; 2] =
@@ -37,7 +38,7 @@ pub(crate) fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
 
 /// A compositor that no other test uses. `None` skips the test, as [`on_gpu`] does.
 #[cfg(feature = "gpu")]
-pub(crate) fn own_gpu() -> Option<GpuCompositor> {
+pub fn own_gpu() -> Option<GpuCompositor> {
     GpuCompositor::new("auto").inspect_err(skip_gpu).ok()
 }
 

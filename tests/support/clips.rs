@@ -13,16 +13,16 @@ use std::process::Stdio;
 use chaos::fixture::Fixture;
 
 /// Blocks of a number code, most significant bit first.
-pub(crate) const CODE_BITS: u32 = 16;
+pub const CODE_BITS: u32 = 16;
 /// Side of a block in pixels.
-pub(crate) const BLOCK: usize = 20;
+pub const BLOCK: usize = 20;
 /// Width of numbered clips: eight blocks a row.
-pub(crate) const WIDTH: usize = 8 * BLOCK;
+pub const WIDTH: usize = 8 * BLOCK;
 /// Height of numbered clips: two rows of blocks, and a strip that moves.
-pub(crate) const HEIGHT: usize = 88;
+pub const HEIGHT: usize = 88;
 
 /// Draws frame `number`: its code in blocks, its luma limited range, and a moving bar below.
-pub(crate) fn numbered(number: u64) -> Vec<u8> {
+pub fn numbered(number: u64) -> Vec<u8> {
     let mut luma = vec![0x50_u8; WIDTH * HEIGHT];
     for bit in 0..CODE_BITS as usize {
         let on = number >> (CODE_BITS as usize - 1 - bit) & 1 == 1;
@@ -41,7 +41,7 @@ pub(crate) fn numbered(number: u64) -> Vec<u8> {
 
 /// Reads the number of a picture back from its luma, by the blocks' centres. `scale` is the
 /// picture's size over the clip's.
-pub(crate) fn number_of(luma: &[u8], stride: usize, scale: usize) -> u64 {
+pub fn number_of(luma: &[u8], stride: usize, scale: usize) -> u64 {
     (0..CODE_BITS as usize).fold(0, |number, bit| {
         let (left, top) = (bit % 8 * BLOCK, bit / 8 * BLOCK);
         let (x, y) = ((left + BLOCK / 2) * scale, (top + BLOCK / 2) * scale);
@@ -50,7 +50,7 @@ pub(crate) fn number_of(luma: &[u8], stride: usize, scale: usize) -> u64 {
 }
 
 /// Runs `ffmpeg` over raw input and writes `out`.
-pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
+pub fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
     let fixture = Fixture::new(arguments.iter().copied().chain(out.to_str())).unwrap();
     let mut child = chaos::measure::command(&fixture.program)
         .args(["-v", "error", "-y"])
@@ -67,7 +67,7 @@ pub(crate) fn ffmpeg(arguments: &[&str], input: &[u8], out: &Path) {
 }
 
 /// What a tool prints.
-pub(crate) fn output_of(tool: &str, arguments: &[&str], file: &Path) -> Vec<u8> {
+pub fn output_of(tool: &str, arguments: &[&str], file: &Path) -> Vec<u8> {
     let output = chaos::measure::command(tool)
         .args(arguments)
         .arg(file)
@@ -83,13 +83,7 @@ pub(crate) fn output_of(tool: &str, arguments: &[&str], file: &Path) -> Vec<u8> 
 
 /// A numbered clip of `frames` frames at `rate` (as `ffmpeg` spells it), B-frames, GOP 250 unless
 /// `extra` sets another. The container follows from the name.
-pub(crate) fn numbered_clip(
-    dir: &Path,
-    name: &str,
-    rate: &str,
-    frames: u64,
-    extra: &[&str],
-) -> PathBuf {
+pub fn numbered_clip(dir: &Path, name: &str, rate: &str, frames: u64, extra: &[&str]) -> PathBuf {
     let out = dir.join(name);
     let raw: Vec<u8> = (0..frames).flat_map(numbered).collect();
     let size = format!("{WIDTH}x{HEIGHT}");
@@ -104,18 +98,18 @@ pub(crate) fn numbered_clip(
 
 /// A numbered clip of variable rate: frame n is shown from 1/30 s × (n + n/5), so that every
 /// fifth step is double.
-pub(crate) fn vfr_clip(dir: &Path, name: &str, frames: u64) -> PathBuf {
+pub fn vfr_clip(dir: &Path, name: &str, frames: u64) -> PathBuf {
     let filter = ["-vf", "setpts=(N+floor(N/5))/30/TB", "-fps_mode", "vfr"];
     numbered_clip(dir, name, "30", frames, &filter)
 }
 
 /// Where the clicks of a click clip begin, in samples of 48 kHz: start, middle and end.
-pub(crate) fn click_positions(seconds: u64) -> [u64; 3] {
+pub fn click_positions(seconds: u64) -> [u64; 3] {
     [24_000, seconds * 24_000, (seconds - 1) * 48_000 + 24_000]
 }
 
 /// 48 kHz stereo samples of silence with clicks of 5 ms of 4 kHz (steep edges at every codec).
-pub(crate) fn clicks(seconds: u64) -> Vec<f32> {
+pub fn clicks(seconds: u64) -> Vec<f32> {
     let mut samples = vec![0.0; usize::try_from(seconds * 48_000).unwrap() * 2];
     for start in click_positions(seconds) {
         for n in 0..240_u32 {
@@ -129,7 +123,7 @@ pub(crate) fn clicks(seconds: u64) -> Vec<f32> {
 }
 
 /// Raw little-endian bytes of samples.
-pub(crate) fn bytes_of(samples: &[f32]) -> Vec<u8> {
+pub fn bytes_of(samples: &[f32]) -> Vec<u8> {
     samples
         .iter()
         .flat_map(|sample| sample.to_le_bytes())
@@ -137,7 +131,7 @@ pub(crate) fn bytes_of(samples: &[f32]) -> Vec<u8> {
 }
 
 /// Samples coded by `ffmpeg` with the given arguments.
-pub(crate) fn sound_clip(dir: &Path, name: &str, samples: &[f32], codec: &[&str]) -> PathBuf {
+pub fn sound_clip(dir: &Path, name: &str, samples: &[f32], codec: &[&str]) -> PathBuf {
     let out = dir.join(name);
     let mut arguments = vec!["-f", "f32le", "-ar", "48000", "-ac", "2", "-i", "-"];
     arguments.extend(codec);
@@ -146,7 +140,7 @@ pub(crate) fn sound_clip(dir: &Path, name: &str, samples: &[f32], codec: &[&str]
 }
 
 /// A clip whose pictures flash white exactly while a click is heard; 30 fps, numbered otherwise.
-pub(crate) fn click_flash_clip(dir: &Path, name: &str, seconds: u64, sound: &[&str]) -> PathBuf {
+pub fn click_flash_clip(dir: &Path, name: &str, seconds: u64, sound: &[&str]) -> PathBuf {
     let sound_file = dir.join(format!("{name}.wav"));
     ffmpeg(
         &["-f", "f32le", "-ar", "48000", "-ac", "2", "-i", "-"],
@@ -186,7 +180,7 @@ pub(crate) fn click_flash_clip(dir: &Path, name: &str, seconds: u64, sound: &[&s
 }
 
 /// The file's sound as 48 kHz stereo, decoded by `ffmpeg` from its time 0 on.
-pub(crate) fn decoded_sound(file: &Path) -> Vec<f32> {
+pub fn decoded_sound(file: &Path) -> Vec<f32> {
     let path = file.to_str().unwrap();
     let output = chaos::measure::command("ffmpeg")
         .args([
@@ -204,7 +198,7 @@ pub(crate) fn decoded_sound(file: &Path) -> Vec<f32> {
 
 /// Where in `heard` (stereo) the click near sample `expected` begins, as an offset from it: the
 /// shift at which it fits the click best.
-pub(crate) fn click_error(heard: &[f32], expected: u64) -> i64 {
+pub fn click_error(heard: &[f32], expected: u64) -> i64 {
     let pattern: Vec<f32> = clicks(2)
         .chunks(2)
         .skip(24_000)
@@ -228,7 +222,7 @@ pub(crate) fn click_error(heard: &[f32], expected: u64) -> i64 {
 }
 
 /// The numbers of all pictures of a file, decoded by `ffmpeg` without dropping or repeating.
-pub(crate) fn decoded_numbers(file: &Path) -> Vec<u64> {
+pub fn decoded_numbers(file: &Path) -> Vec<u64> {
     let path = file.to_str().unwrap();
     let output = chaos::measure::command("ffmpeg")
         .args([

@@ -24,7 +24,9 @@ use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use shaders::raster::Pass;
 
+use super::ROOT;
 use super::backends::each_backend;
+use super::footage::footage;
 
 /// Codes a backend may differ by on nearly every pixel, and how many may differ by more.
 const CODES: u8 = 2;
@@ -39,14 +41,19 @@ const FLIP_MEAN_FILTERED: f32 = 0.02;
 const CAPTIONS: &str = "WEBVTT\n\n00:00.500 --> 00:01.500\n<i>HIH</i> <00:01.000>HEH\n\n00:01.500 --> 00:02.000\nHTH\n";
 
 /// A finished picture to ask about.
-pub(crate) struct Pixels {
-    pub(crate) width: u32,
-    pub(crate) height: u32,
-    pub(crate) bytes: Vec<u8>,
+#[derive(Debug)]
+pub struct Pixels {
+    /// In pixels.
+    pub width: u32,
+    /// In pixels.
+    pub height: u32,
+    /// Premultiplied RGBA.
+    pub bytes: Vec<u8>,
 }
 
 impl Pixels {
-    pub(crate) fn of(frame: &Frame) -> Self {
+    /// The pixels of an RGBA frame.
+    pub fn of(frame: &Frame) -> Self {
         Self {
             width: frame.width,
             height: frame.height,
@@ -55,7 +62,7 @@ impl Pixels {
     }
 
     /// Writes them to a file.
-    pub(crate) fn save(&self, file: &Path) {
+    pub fn save(&self, file: &Path) {
         let bytes = self.bytes.clone();
         let picture = image::RgbaImage::from_raw(self.width, self.height, bytes).unwrap();
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
@@ -63,13 +70,13 @@ impl Pixels {
     }
 
     /// The premultiplied colour at (`x`, `y`).
-    pub(crate) fn at(&self, x: u32, y: u32) -> [u8; 4] {
+    pub fn at(&self, x: u32, y: u32) -> [u8; 4] {
         let at = usize::try_from((y * self.width + x) * 4).unwrap();
         self.bytes[at..at + 4].try_into().unwrap()
     }
 
     /// Whether the colour at (`x`, `y`) is `want`, give or take one code.
-    pub(crate) fn is(&self, x: u32, y: u32, want: [u8; 3]) {
+    pub fn is(&self, x: u32, y: u32, want: [u8; 3]) {
         let got = self.at(x, y);
         let close = got
             .iter()
@@ -79,7 +86,7 @@ impl Pixels {
     }
 
     /// Left, top, right and bottom of what is not black.
-    pub(crate) fn ink(&self) -> [u32; 4] {
+    pub fn ink(&self) -> [u32; 4] {
         let mut ink = [u32::MAX, u32::MAX, 0, 0];
         for y in 0..self.height {
             for x in 0..self.width {
@@ -92,14 +99,14 @@ impl Pixels {
     }
 
     /// The mean difference of all channels, in codes.
-    pub(crate) fn distance(&self, other: &Self) -> f64 {
+    pub fn distance(&self, other: &Self) -> f64 {
         let both = self.bytes.iter().zip(&other.bytes);
         let differences = both.map(|(a, b)| f64::from(a.abs_diff(*b)));
         differences.sum::<f64>() / f64::from(self.width * self.height * 4)
     }
 
     /// The mean of a channel over everything.
-    pub(crate) fn mean(&self, channel: usize) -> f64 {
+    pub fn mean(&self, channel: usize) -> f64 {
         let values = self.bytes.iter().skip(channel).step_by(4);
         values.map(|value| f64::from(*value)).sum::<f64>() / f64::from(self.width * self.height)
     }
@@ -107,17 +114,12 @@ impl Pixels {
 
 /// Holds `composition` to the hash of NAME, asks `claim` about it, and sees that
 /// setting the field at `mutation.0` to `mutation.1` changes the picture.
-pub(crate) fn golden(
-    name: &str,
-    composition: &Value,
-    claim: impl Fn(&Pixels),
-    mutation: (&str, Value),
-) {
+pub fn golden(name: &str, composition: &Value, claim: impl Fn(&Pixels), mutation: (&str, Value)) {
     golden_over_time(name, composition, &[0], |shown| claim(&shown[0]), mutation);
 }
 
 /// The same of several output frames, which are stored one below the other.
-pub(crate) fn golden_over_time(
+pub fn golden_over_time(
     name: &str,
     composition: &Value,
     frames: &[u64],
@@ -154,7 +156,7 @@ pub(crate) fn golden_over_time(
 }
 
 /// Holds pictures, stored one below the other, to the hash of NAME, and both backends to each of them.
-pub(crate) fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]) {
+pub fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]) {
     let all = drawn.iter().map(|(.., pixels)| pixels);
     let stacked = Pixels {
         width: drawn[0].2.width,
@@ -168,7 +170,7 @@ pub(crate) fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]
 }
 
 /// All of it, as the reference draws it.
-pub(crate) fn drawn(scene: &Scene, pictures: &[Picture]) -> Pixels {
+pub fn drawn(scene: &Scene, pictures: &[Picture]) -> Pixels {
     let whole = PixelRect {
         x: 0,
         y: 0,
@@ -184,12 +186,12 @@ fn set(value: &mut Value, pointer: &str, to: Value) {
 }
 
 /// The first frame of a composition, ready to draw.
-pub(crate) fn staged(composition: &Value) -> (Scene, Vec<Picture>) {
+pub fn staged(composition: &Value) -> (Scene, Vec<Picture>) {
     staged_at(composition, 0)
 }
 
 /// An output frame of a composition, ready to draw.
-pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>) {
+pub fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>) {
     static ENGINE: OnceLock<Arc<TextEngine>> = OnceLock::new();
     let engine = Arc::clone(ENGINE.get_or_init(|| Arc::new(TextEngine::new())));
     let limits = Limits::default();
@@ -207,7 +209,7 @@ pub(crate) fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>
         } else if used.kind == SourceKind::Captions {
             MediaInfo::of_captions(subtitles::read(CAPTIONS.as_bytes()).unwrap())
         } else if name == "footage.png" {
-            let frame = crate::shortcuts::footage("footage.mp4");
+            let frame = footage("footage.mp4");
             Pixels::of(&reference::rgba_from_i420(&frame, YuvColor::OUTPUT)).save(&file);
             probe_image(&file, 1 << 24).unwrap()
         } else if name.ends_with(".png") {
@@ -251,7 +253,7 @@ fn pictures_of(
             let name = files[source].file_name().unwrap().to_str().unwrap();
             Ok::<Frame, RenderError>(match name {
                 "dot.mp4" => dot(frame),
-                _ if name.starts_with("footage") => crate::shortcuts::footage(name),
+                _ if name.starts_with("footage") => footage(name),
                 _ => video(name),
             })
         };
@@ -423,7 +425,7 @@ fn video(name: &str) -> Frame {
 }
 
 fn output(name: &str, kind: &str) -> PathBuf {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/golden");
+    let root = Path::new(ROOT).join("target/golden");
     std::fs::create_dir_all(&root).unwrap();
     root.join(format!("{name}-{kind}.png"))
 }
@@ -441,7 +443,7 @@ fn against_stored(name: &str, reference: &Pixels) {
         reference.save(&output(name, "picture"));
     }
     let _turn = FILE.lock().unwrap_or_else(PoisonError::into_inner);
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/hashes.txt");
+    let path = Path::new(ROOT).join("tests/golden/hashes.txt");
     let text = std::fs::read_to_string(&path).unwrap_or_default();
     let mut hashes: BTreeMap<&str, &str> = text
         .lines()

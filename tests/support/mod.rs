@@ -1,12 +1,13 @@
 //! What the tests stand on.
 
-pub(crate) mod backends;
-pub(crate) mod binary;
-#[cfg(feature = "gst")]
-pub(crate) mod clips;
-pub(crate) mod golden;
-#[cfg(feature = "gst")]
-pub(crate) mod server;
-#[cfg(any(feature = "gpu", feature = "gst"))]
-pub(crate) mod skip;
-pub(crate) mod zip;
+pub mod backends;
+pub mod binary;
+pub mod clips;
+pub mod footage;
+pub mod golden;
+pub mod server;
+pub mod skip;
+pub mod zip;
+
+/// The root of the repository.
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");

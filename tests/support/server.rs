@@ -15,7 +15,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::binary::binary;
 
 /// The slots of a test server. With the default, one per core, every test would fill the machine.
-pub(crate) const SLOTS: u32 = 2;
+pub const SLOTS: u32 = 2;
 
 /// The memory of a share: 1 GiB for each slot's worker, and as much for the test's other processes.
 const SHARE_MEMORY: u64 = 3 << 30;
@@ -37,19 +37,21 @@ fn share_count(cores: usize, memory: u64) -> u32 {
 }
 
 /// The machine or a share of it, and a scratch directory, until this is dropped.
-pub(crate) struct Turn {
-    pub(crate) bench: Bench,
+#[derive(Debug)]
+pub struct Turn {
+    /// The binary and the scratch directory.
+    pub bench: Bench,
     _scratch: TempDir,
     _shares: SemaphorePermit<'static>,
 }
 
 /// Waits until no other claim is being tried, and keeps others out.
-pub(crate) async fn turn() -> Result<Turn> {
+pub async fn turn() -> Result<Turn> {
     take(*SHARES).await
 }
 
 /// Waits for a share of the machine: for claims that hold however long things take.
-pub(crate) async fn shared_turn() -> Result<Turn> {
+pub async fn shared_turn() -> Result<Turn> {
     take(1).await
 }
 
@@ -66,7 +68,7 @@ async fn take(shares: u32) -> Result<Turn> {
 }
 
 /// The command line, whose local renders get the slots and worker memory of test servers.
-pub(crate) fn cli() -> Command {
+pub fn cli() -> Command {
     let mut command = Command::new(binary());
     command.env("FRAMELANE__RENDER__SLOTS", SLOTS.to_string());
     command.env("FRAMELANE__RENDER__WORKER_MEMORY", WORKER_MEMORY);
@@ -74,12 +76,12 @@ pub(crate) fn cli() -> Command {
 }
 
 /// Options for a node of the built binary.
-pub(crate) fn node() -> NodeOptions {
+pub fn node() -> NodeOptions {
     NodeOptions::new(binary()).slots(SLOTS)
 }
 
 /// Hides the font families that are installed on this machine.
-pub(crate) fn without_installed_fonts(options: NodeOptions) -> NodeOptions {
+pub fn without_installed_fonts(options: NodeOptions) -> NodeOptions {
     options
         .variable("XDG_DATA_HOME", "/nonexistent")
         .variable("XDG_DATA_DIRS", "/nonexistent")

@@ -5,7 +5,7 @@ use std::io::Write as _;
 
 /// Reports that the current test skips all or some of its checks. `make test` reads the names from the file
 /// `FRAMELANE_SKIP_LOG`. Call this on the test's own thread, which has the test's name.
-pub(crate) fn report(reason: &str) {
+pub fn report(reason: &str) {
     let thread = std::thread::current();
     let test = thread.name().unwrap_or("unnamed");
     // The harness would capture `eprintln!`.

@@ -25,10 +25,10 @@ json.dump({'files': files, 'rows': list(rows)}, sys.stdout)
 
 /// The archive of a batch.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Archive {
+pub struct Archive {
     files: Vec<File>,
     /// The manifest's rows.
-    pub(crate) rows: Vec<serde_json::Value>,
+    pub rows: Vec<serde_json::Value>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -38,14 +38,15 @@ struct File {
 }
 
 impl Archive {
-    pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Self> {
+    /// As [`Self::open`].
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
         let file = tempfile::NamedTempFile::new()?;
         std::fs::write(file.path(), bytes)?;
         Self::open(file.path())
     }
 
     /// Checks every CRC, and that the files are exactly those of the manifest, with their digests.
-    pub(crate) fn open(path: &Path) -> Result<Self> {
+    pub fn open(path: &Path) -> Result<Self> {
         let output = Command::new("python3")
             .args(["-c", SCRIPT])
             .arg(path)
@@ -68,7 +69,7 @@ impl Archive {
     }
 
     /// The names of the outputs.
-    pub(crate) fn names(&self) -> Vec<&str> {
+    pub fn names(&self) -> Vec<&str> {
         self.files.iter().map(|file| file.name.as_str()).collect()
     }
 }

@@ -2,6 +2,7 @@
 
 #[cfg(all(feature = "gst", feature = "gpu"))]
 #[path = "../../../tests/support/skip.rs"]
+#[expect(unreachable_pub, reason = "it is public in `test-support`")]
 mod skip;
 
 use super::*;

@@ -4,6 +4,7 @@
 mod diagnostics;
 mod manifests;
 #[path = "../../../../tests/support/skip.rs"]
+#[expect(unreachable_pub, reason = "it is public in `test-support`")]
 mod skip;
 
 use std::net::{IpAddr, Ipv4Addr};

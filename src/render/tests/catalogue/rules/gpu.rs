@@ -1,6 +1,7 @@
 //! The GPU backend against the CPU backend.
 
 #[path = "../../../../../tests/support/skip.rs"]
+#[expect(unreachable_pub, reason = "it is public in `test-support`")]
 mod skip;
 
 use std::sync::{LazyLock, Mutex, PoisonError};
