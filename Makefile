@@ -73,6 +73,9 @@ clean-demo: ## remove demo.mp4
 
 REQUIRE := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1
 TEST := $(REQUIRE) cargo test --workspace --locked --no-fail-fast
+# For the unit tests of single crates. Cargo unifies features over the selected packages. These two enable those of the
+# whole workspace, and have no library, so `--lib` builds nothing for them.
+export WORKSPACE_FEATURES := --package=fleet --package=framelane-speech --features=actors/testkit,tokio/test-util
 
 quick: setup-test ## the unit tests of the crates that differ from upstream (BASE=commit)
 	@$(REQUIRE) .ci/seeded $@ 1 .ci/quick

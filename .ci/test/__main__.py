@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 from runs import Run
-from suites import END_TO_END, Suite, build, select
+from suites import END_TO_END, Suite, select
 
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", "target")).resolve()
 LOGS = TARGET / "test-logs"
@@ -40,9 +40,10 @@ def prepare_environment() -> None:
     os.environ.update(
         FRAMELANE_SKIP_LOG=str(LOGS / "skipped"),
         FRAMELANE_SHARED_SELF_TESTS=str(LOGS / "self-tests"),
-        FFMPEG_CACHE_PROGRAM=str(TARGET / "debug/examples/ffmpeg-cache"),
-        FFMPEG_CACHE_DIRECTORY=str(FFMPEG_CACHE),
     )
+    # ONLY builds it for the programs that use ffmpeg most. The others then run ffmpeg itself.
+    if (program := TARGET / "debug/examples/ffmpeg-cache").exists():
+        os.environ.update(FFMPEG_CACHE_PROGRAM=str(program), FFMPEG_CACHE_DIRECTORY=str(FFMPEG_CACHE))
 
 
 def longest_first(suites: list[Suite]) -> list[Suite]:
@@ -115,7 +116,7 @@ def main() -> int:
     only = os.environ.get("ONLY", "").split()
     skip = os.environ.get("SKIP", "").split()
     started_at = time.time()
-    suites = select(build(), only, skip)
+    suites = select(only, skip)
     built_at = time.time()
     prepare_environment()
 

@@ -1,12 +1,12 @@
 """Builds the tests, and divides them into suites, each of which is one process."""
 
-import json
-import os
 import subprocess
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
+
+from programs import Program, all_programs, build, choose
 
 CARGO_TEST = ["cargo", "test", "--workspace", "--locked"]
 END_TO_END = "end_to_end"
@@ -22,49 +22,39 @@ class Suite:
     is_unit: bool = False
 
 
-def build() -> list[Suite]:
-    """Compiles the workspace, and returns its test programs."""
-    built = subprocess.run(
-        [*CARGO_TEST, "--no-run", "--message-format", "json-render-diagnostics"], stdout=subprocess.PIPE
-    )
-    if built.returncode:
-        sys.exit("make test: the build failed")
-    programs: list[Suite] = []
-    for message in map(json.loads, built.stdout.splitlines()):
-        if message.get("executable") and message["profile"]["test"]:
-            directory = Path(message["manifest_path"]).parent
-            target = message["target"]
-            is_unit = target["kind"] != ["test"]
-            owner = target["kind"][0] if is_unit else os.path.relpath(directory).replace("/", "-")
-            name = target["name"] if owner == "." else f"{owner}-{target['name']}"
-            programs.append(Suite(name, [message["executable"]], directory, is_unit=is_unit))
-    return programs
-
-
-def list_tests(program: Suite, *options: str) -> set[str]:
-    lines = subprocess.check_output([*program.command, "--list", *options], text=True).splitlines()
+def list_tests(executable: str, *options: str) -> set[str]:
+    lines = subprocess.check_output([executable, "--list", *options], text=True).splitlines()
     return {line.removesuffix(": test") for line in lines if line.endswith(": test")}
 
 
-def divide(program: Suite, tests: set[str]) -> Iterator[Suite]:
+def divide(program: Program, executable: str, tests: set[str]) -> Iterator[Suite]:
     groups: dict[str, list[str]] = {}
     for test in sorted(tests):
         # Each of this program's modules is a suite.
         name = test.split("::")[0] if program.name == "media" else program.name
         groups.setdefault(name, []).append(test)
     for name, members in groups.items():
-        yield Suite(name, program.command, program.directory, members, program.is_unit)
+        yield Suite(name, [executable], program.directory, members, program.is_unit)
 
 
-def select(programs: list[Suite], only: list[str], skip: list[str]) -> list[Suite]:
-    """The suites for the words of ONLY and SKIP. Exits if a word of ONLY selects no test."""
+def check_selectable(program: Program, tests: set[str]) -> None:
+    """Exits if ONLY could leave out one of the program's `tests` unnoticed."""
+    if missed := tests - program.possible_tests():
+        sys.exit(f"make test: possible_tests in .ci/test/programs.py does not find {min(missed)} in {program.name}")
+
+
+def select(only: list[str], skip: list[str]) -> list[Suite]:
+    """Builds the suites for the words of ONLY and SKIP. Exits if a word of ONLY selects no test."""
+    programs = all_programs()
+    chosen = choose(programs, only) if only else programs
     exclusions = [f"--skip={word}" for word in skip]
     suites: list[Suite] = []
     all_ignored: set[str] = set()
-    for program in programs:
-        ignored = list_tests(program, "--ignored")
+    for program, executable in build(chosen, is_everything=chosen == programs).items():
+        check_selectable(program, list_tests(executable))
+        ignored = list_tests(executable, "--ignored")
         all_ignored |= ignored
-        suites += divide(program, list_tests(program, *only, *exclusions) - ignored)
+        suites += divide(program, executable, list_tests(executable, *only, *exclusions) - ignored)
     for word in only:
         if any(word in test for suite in suites for test in suite.tests):
             continue
