@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: stack-test image-test speech deb clients docs pictures golden-diff help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: stack-test image-test speech deb clients docs pictures golden-diff regenerate help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's wrapper is for test builds: it turns debug assertions on and MIR optimisations off.
@@ -73,6 +73,8 @@ clean-demo: ## remove demo.mp4
 
 REQUIRE := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1
 TEST := $(REQUIRE) cargo test --workspace --locked --no-fail-fast
+# Every test that may draw a golden, apart from the catalogue's.
+GOLDENS = $(TEST) --test main -- --skip random:: --skip shortcuts:: --skip measuring:: --skip worker:: --skip ffmpeg_cache::
 # For the unit tests of single crates. Cargo unifies features over the selected packages. These two enable those of the
 # whole workspace, and have no library, so `--lib` builds nothing for them.
 export WORKSPACE_FEATURES := --package=fleet --package=framelane-speech --features=actors/testkit,tokio/test-util
@@ -99,7 +101,22 @@ test-time-bounds:
 ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
 lint test test-long: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
+
+regenerate: setup-test
+	@.ci/cached $(MAKE) --no-print-directory $@ CHECKOUT="$(CURDIR)"
 else
+REGENERATE_pages = UPDATE_DOCS=1 INSTA_UPDATE=always cargo test --locked $(WORKSPACE_FEATURES) --package=framelane-model --lib -- pages schema::
+REGENERATE_goldens = UPDATE_GOLDEN=1 $(GOLDENS) && UPDATE_GOLDEN=1 $(TEST) --test catalogue -- rules::golden:: && \
+	mkdir -p "$(CHECKOUT)/target" && cp -r target/golden "$(CHECKOUT)/target"
+# With an example, Cargo resolves the features as for the tests.
+REGENERATE_types = cargo build --workspace --locked --bin framelane --example ffmpeg-cache && \
+	UPDATE_DOCS=1 FRAMELANE_BINARY=$(abspath $(TARGET)/debug/framelane) npm --prefix src/console test -- schema.spec
+regenerate: $(CONSOLE_TOOLS) ## rewrite the generated pages, the hashes of goldens and the API's TypeScript types (ONLY="pages goldens types")
+	@before=$$(git write-tree) && \
+	$(foreach step,$(or $(ONLY),pages goldens types),$(or $(REGENERATE_$(step)),$(error ONLY=$(step) is not pages, goldens or types)) &&) \
+	git add --all && \
+	git diff --cached --binary $$before | git -C "$(CHECKOUT)" apply --allow-empty --stat --apply
+
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (ONLY="name …", SKIP="name …")
 	@$(REQUIRE) .ci/seeded $@ 1 python3 -Bu -X utf8 .ci/test
 
@@ -193,7 +210,8 @@ docs: ## build the manual as a site in target/docs (MODELS=directory, REPOSITORY
 	$(if $(MODELS),--models "$(MODELS)") $(if $(REPOSITORY),--repository "$(REPOSITORY)")
 
 pictures: setup-test speech ## regenerate the contact sheets, strips and illustrations in docs/pictures
-	DRAW_GOLDEN=1 cargo test --workspace --test main --locked -- golden:: motions:: transitions:: values::
+	.ci/cached env DRAW_GOLDEN=1 $(GOLDENS)
+	mkdir -p target && .ci/cached cp -r target/golden "$(CURDIR)/target"
 	$(RELEASE) --bin sheets
 	"$(BIN)/sheets"
 	"$(BIN)/framelane" gallery docs/examples/media/clip.mp4 -o target/gallery

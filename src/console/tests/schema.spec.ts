@@ -24,7 +24,7 @@ test("the API's types are those of the OpenAPI document (UPDATE_DOCS=1 rewrites 
   const header = "// Generated from /openapi.json by tests/schema.spec.ts.";
   const source = await format([header, ...types].join("\n"), { parser: "typescript", printWidth: 120 });
   if (process.env.UPDATE_DOCS) writeFileSync(FILE, source);
-  expect(readFileSync(FILE, "utf8")).toBe(source);
+  expect(readFileSync(FILE, "utf8"), "run make regenerate ONLY=types").toBe(source);
 });
 
 test("the API reference executes a request under a sub-path", async ({ page }) => {

@@ -1,6 +1,6 @@
 //! Generates the reference tables of `docs/elements` from the contract and the catalogue. Each is written between
 //! `<!-- generated: NAME -->` and `<!-- end -->`; the prose around them is edited in place.
-//! `UPDATE_DOCS=1 cargo test --workspace --lib pages` updates them.
+//! `make regenerate ONLY=pages` updates them.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -354,7 +354,7 @@ fn pages_say_what_requests_are_checked_by() {
         } else {
             assert!(
                 stored == page,
-                "docs/elements/{name}.md is out of date: rerun with UPDATE_DOCS=1"
+                "docs/elements/{name}.md is out of date: run make regenerate ONLY=pages"
             );
         }
     }

@@ -1,4 +1,4 @@
-//! Every warning's code, severity, cause and remedy. `UPDATE_DOCS=1 cargo test --workspace --lib pages` writes them to
+//! Every warning's code, severity, cause and remedy. `make regenerate ONLY=pages` writes them to
 //! `docs/errors.md`, and the severities to the playground.
 
 #[cfg(test)]

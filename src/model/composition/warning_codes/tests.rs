@@ -69,7 +69,7 @@ fn pages_and_the_playground_list_the_declared_warnings() {
         if fs::read_to_string(&file).unwrap_or_default() != generated {
             assert!(
                 std::env::var_os("UPDATE_DOCS").is_some(),
-                "{name} is out of date: rerun with UPDATE_DOCS=1"
+                "{name} is out of date: run make regenerate ONLY=pages"
             );
             fs::write(&file, generated).expect("a file is written");
         }

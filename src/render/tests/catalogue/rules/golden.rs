@@ -82,6 +82,6 @@ fn frames_match_their_hashes() {
         .collect();
     assert!(
         changed.is_empty(),
-        "changed: {changed:?}; review them with `framelane gallery`, then set UPDATE_GOLDEN=1"
+        "changed: {changed:?}; review them with `framelane gallery`, then run make regenerate ONLY=goldens"
     );
 }
