@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 """Makes kubernetes.json and compose.json: the schemas of two packages, cut down to what is used here.
 
-In a virtual environment, after a change of KINDS or of a version in README.md:
-
-    pip install --no-deps kubernetes-validate==1.37.0 check-jsonschema==0.40.0
-    python .ci/manifests/cut.py
+`.ci/deploy --update` runs it. Do that after a change of KINDS, or of a version there and in README.md.
 """
 
 import json
