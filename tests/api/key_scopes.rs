@@ -17,18 +17,17 @@ use super::world::{World, get_with, post};
 
 const KEYS: &str = "/admin/v1/keys";
 
-/// The operations of /v1 that need `full`, apart from those of webhooks.
-const FULL_ONLY: [&str; 9] = [
-    "POST /v1/renders/{id}/purge",
-    "POST /v1/tasks/{id}/purge",
-    "POST /v1/batches/{id}/purge",
-    "POST /v1/uploads/{id}/purge",
-    "POST /v1/imports/{id}/purge",
-    "DELETE /v1/projects/{id}",
-    "GET /v1/api-keys",
-    "POST /v1/api-keys",
-    "DELETE /v1/api-keys/{id}",
-];
+/// The scopes, each of which allows what the earlier ones do.
+const SCOPES: [&str; 3] = ["read", "write", "full"];
+
+/// The scope that `scopes.txt` states for an operation of /v1.
+fn stated_scope(operation: &str) -> &'static str {
+    let mut rows = include_str!("scopes.txt").lines();
+    let scope = rows.find_map(|row| row.strip_prefix(operation)?.strip_prefix(' '));
+    scope.map(str::trim).unwrap_or_else(|| {
+        panic!("state the scope of `{operation}` in tests/api/scopes.txt: `full` if it destroys data or reveals a secret")
+    })
+}
 
 /// Creates a key through the admin API, and returns its secret.
 async fn create(world: &World, body: &Value) -> String {
@@ -61,13 +60,13 @@ async fn every_route_enforces_every_scope() {
             assert!(routes.len() > 20, "{routes:?}");
             for (method, path) in routes {
                 let operation = format!("{method} {path}");
-                let tag = &world.document()["paths"][&path][method.to_lowercase()]["tags"][0];
-                let needs_full = tag == "webhooks" || FULL_ONLY.contains(&operation.as_str());
-                let is_allowed = match scope {
-                    "full" => true,
-                    "write" => !needs_full,
-                    _ => !needs_full && method == "GET",
+                let needed = match (prefix, method.as_str()) {
+                    ("/v1/", _) => stated_scope(&operation),
+                    (_, "GET") => "read",
+                    _ => "full",
                 };
+                let rank = |name| SCOPES.iter().position(|scope| *scope == name).unwrap();
+                let is_allowed = rank(scope) >= rank(needed);
                 let response = world.ask(&method, &path, Some(&key)).await;
                 if is_allowed {
                     assert!(
