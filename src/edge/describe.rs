@@ -454,6 +454,7 @@ impl From<&JobError> for RenderErrorBody {
                     code: error.code.clone(),
                     message: error.message.clone(),
                     suggestion: None,
+                    other_row: None,
                 })
                 .collect(),
         }

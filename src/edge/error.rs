@@ -149,6 +149,10 @@ pub(crate) struct Detail {
     /// The nearest known name or value.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub(crate) suggestion: Option<String>,
+    /// In a batch's dry run: the number, from 1, of a row that the message names and the path does not.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    #[schema(nullable = false)]
+    pub(crate) other_row: Option<usize>,
 }
 
 /// Body of every 4xx and 5xx response. Any request can also fail before routing, with
@@ -330,6 +334,7 @@ impl ApiError {
             code: code.to_owned(),
             message: message.into(),
             suggestion: None,
+            other_row: None,
         });
         self
     }
@@ -421,6 +426,7 @@ impl From<Violation> for Detail {
             code,
             message: violation.message,
             suggestion: violation.suggestion,
+            other_row: None,
         }
     }
 }

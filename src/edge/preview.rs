@@ -102,6 +102,10 @@ pub(crate) struct JudgedBody {
     message: String,
     /// The nearest known name or value.
     suggestion: Option<String>,
+    /// In a batch's dry run: the number, from 1, of a row that the message names and the path does not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(crate) other_row: Option<usize>,
 }
 
 impl JudgedBody {
@@ -546,13 +550,19 @@ pub(super) fn violation(path: &str, code: ViolationCode, message: impl Into<Stri
 
 impl From<Violation> for JudgedBody {
     fn from(violation: Violation) -> Self {
-        let detail = Detail::from(violation);
+        Detail::from(violation).into()
+    }
+}
+
+impl From<Detail> for JudgedBody {
+    fn from(detail: Detail) -> Self {
         Self {
             severity: "error",
             path: detail.path,
             code: detail.code,
             message: detail.message,
             suggestion: detail.suggestion,
+            other_row: detail.other_row,
         }
     }
 }
@@ -565,6 +575,7 @@ impl From<Warning> for JudgedBody {
             code: warning.code,
             message: warning.message,
             suggestion: None,
+            other_row: None,
         }
     }
 }

@@ -294,3 +294,26 @@ proptest! {
         runtime.block_on(compare(&activities, delimiter));
     }
 }
+
+#[tokio::test]
+async fn a_dry_run_numbers_the_other_row_of_a_finding() {
+    let text = json!({"type": "text", "text": "${{price}}", "duration": 1});
+    let template = json!({"variables": {"name": {"type": "text"}, "price": {"type": "number"}},
+        "output_filename": "{{name}}", "elements": [text]});
+    let rows = json!([{"name": "a", "price": 1}, {"name": "b", "price": 1}, {"name": "c", "price": "€1"},
+        {"name": "b", "price": 1}, {"name": "d"}]);
+    let world = World::new();
+    let mut body = json!({"render_request": template, "rows": rows, "dry_run": true});
+    let refused = world.post("/v1/batches", &body).await.json();
+    let findings = refused["violations"].as_array().unwrap().iter();
+    let other_rows: Value = findings
+        .map(|finding| json!([finding["code"], finding["other_row"]]))
+        .collect();
+    let expected = json!([["conflict", 2], ["required", null], ["unused_data", 3]]);
+    assert_eq!(other_rows, expected, "{refused}");
+
+    body["skip_invalid"] = true.into();
+    let skipped = &world.post("/v1/batches", &body).await.json()["invalid_rows"];
+    assert_eq!(skipped[0]["errors"][0]["other_row"], 2, "{skipped}");
+    assert_eq!(skipped[1]["errors"][0].get("other_row"), None, "{skipped}");
+}

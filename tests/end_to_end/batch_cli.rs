@@ -362,3 +362,22 @@ async fn a_missing_phrase_is_quoted() -> Result<()> {
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_message_names_the_other_row_as_the_spreadsheet_does() -> Result<()> {
+    let image = json!({"type": "image", "source_url": "photos/red.png", "duration": "{{seconds}}"});
+    let directory = Directory::new(json!({"seconds": {"type": "number"}}), json!([image])).await?;
+    // The first row is not sent.
+    fs::write(
+        directory.file("rows.csv"),
+        "name,seconds\nBo,long\nAna,1\nAna,1\n",
+    )?;
+    let printed = directory
+        .stderr("batch template.json rows.csv --skip-invalid --dry-run")
+        .await?;
+    ensure!(
+        printed.contains("row 4: ") && printed.contains("is also that of row 3;"),
+        "{printed}"
+    );
+    Ok(())
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use framelane_model::template::merge_unused_data;
+use framelane_model::template::{merge_unused_data, row_index};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
@@ -73,24 +73,33 @@ fn items(array: &Value) -> impl Iterator<Item = &Value> {
     array.as_array().into_iter().flatten()
 }
 
-/// Splits a text at its first `rows[N]`, where N counts the rows that were `sent`, and gives that row's index in the input.
-fn split_at_row<'a>(text: &'a Value, sent: &[usize]) -> Option<(&'a str, usize, &'a str)> {
-    let (before, rest) = text.as_str()?.split_once("rows[")?;
-    let (position, after) = rest.split_once(']')?;
-    Some((before, *sent.get(position.parse::<usize>().ok()?)?, after))
+/// The position, among the rows that were sent, of the row that a finding's message names.
+fn other_row(finding: &Value) -> Option<usize> {
+    if let Ok(number) = usize::deserialize(&finding["other_row"]) {
+        return number.checked_sub(1);
+    }
+    // Servers up to 0.1.4 lack the field. Only these two of their messages name a row: a template may have a list `rows`.
+    let message = finding["message"].as_str()?;
+    let (before, name) = message.split_at(message.find("rows[")?);
+    row_index(name).filter(|_| before == "first in " || before.ends_with("is also that of "))
 }
 
-/// A finding of the server in terms of the input's rows.
+/// A finding of the server in terms of the input's rows. `sent` has the index in the input of each row that was sent.
 fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
     let mut result = finding.clone();
-    // A template may have a list that is called `rows`.
-    if let Some((before, index, after)) = split_at_row(&finding["message"], sent)
-        && (before == "first in " || before.ends_with("is also that of "))
+    let renamed = |field: &str, position: usize, name: &str| -> Value {
+        let text = finding[field].as_str().unwrap_or_default();
+        text.replacen(&format!("rows[{position}]"), name, 1).into()
+    };
+    if let Some(position) = other_row(finding)
+        && let Some(&index) = sent.get(position)
     {
-        result["message"] = format!("{before}{}{after}", input.table.row_name(index)).into();
+        result["message"] = renamed("message", position, &input.table.row_name(index));
     }
-    if let Some(("", index, field)) = split_at_row(&finding["path"], sent) {
-        result["path"] = format!("rows[{index}]{field}").into();
+    if let Some(position) = finding["path"].as_str().and_then(row_index)
+        && let Some(&index) = sent.get(position)
+    {
+        result["path"] = renamed("path", position, &format!("rows[{index}]"));
         if let Some((number, _)) = &input.table.rows[index].csv {
             result["message"] = format!(
                 "row {number}: {}",
@@ -100,4 +109,30 @@ fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
         }
     }
     result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_other_row_is_the_field_or_in_an_older_servers_message() {
+        for (finding, expected) in [
+            (
+                json!({"message": "rows[0] has this name", "other_row": 3}),
+                Some(2),
+            ),
+            (
+                json!({"message": "first in rows[4]: rows[0] is empty"}),
+                Some(4),
+            ),
+            (
+                json!({"message": "\"a.png\" is also that of rows[7]; use"}),
+                Some(7),
+            ),
+            (json!({"message": "values.rows[1] is empty"}), None),
+        ] {
+            assert_eq!(other_row(&finding), expected, "{finding}");
+        }
+    }
 }

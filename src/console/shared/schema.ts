@@ -142,7 +142,13 @@ export type ElementSummary = {
   time?: number | null;
   type?: string | null;
 };
-export type ErrorDetail = { code: string; message: string; path: string; suggestion?: string | null };
+export type ErrorDetail = {
+  code: string;
+  message: string;
+  other_row?: number;
+  path: string;
+  suggestion?: string | null;
+};
 export type FormerSecret = { id: string; links_until?: string | null; sealed_secrets: number };
 export type FrameLayout = {
   boxes: ElementBox[];
@@ -378,7 +384,14 @@ export type Upload = {
   upload_url?: string | null;
 };
 export type UploadPart = { number: number; received: boolean; size_bytes: number; url: string };
-export type Violation = { code: string; message: string; path: string; severity: string; suggestion?: string | null };
+export type Violation = {
+  code: string;
+  message: string;
+  other_row?: number;
+  path: string;
+  severity: string;
+  suggestion?: string | null;
+};
 export type Warning = { code: string; from?: number | null; message: string; path: string; to?: number | null };
 export type WebhookAttempt = { at: string; duration_ms: number; error?: string | null; status?: number | null };
 export type WebhookDelivery = {

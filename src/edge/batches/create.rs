@@ -366,7 +366,8 @@ pub(crate) async fn create(
     let (draft, mut warnings, unreadable, excluded) = match edge.pool.run(&workspace, load).await? {
         Ok(loaded) => loaded,
         Err(violations) if is_dry => {
-            return Ok(dry_run(DryRunBody::new(0, violations, Vec::new())));
+            let errors = violations.into_iter().map(JudgedBody::from);
+            return Ok(dry_run(DryRunBody::new(0, errors.collect())));
         }
         Err(violations) => return Err(ApiError::validation(violations)),
     };
@@ -390,22 +391,26 @@ pub(crate) async fn create(
     );
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
-        let others = quota
-            .map(|error| Warning::of("rows", WarningCode::QuotaExceeded, error.reason()))
-            .map(JudgedBody::error)
-            .into_iter()
-            .chain(warnings.into_iter().map(JudgedBody::from));
-        let has_rows = refusal.is_none() || !has_unreadable_rows;
-        let violations = refusal.as_ref().map(|refusal| refusal.violations.clone());
-        let mut body = DryRunBody::new(
-            if has_rows { rows } else { 0 },
-            violations.unwrap_or_default(),
-            others.collect(),
+        let other_rows = &totals.other_rows;
+        let mut findings = Vec::new();
+        for violation in refusal.iter().flat_map(|refusal| &refusal.violations) {
+            findings.push(other_rows.error(violation.clone()).into());
+        }
+        if let Some(error) = quota {
+            let finding = Warning::of("rows", WarningCode::QuotaExceeded, error.reason());
+            findings.push(JudgedBody::error(finding));
+        }
+        findings.extend(
+            warnings
+                .into_iter()
+                .map(|warning| other_rows.warning(warning)),
         );
+        let has_rows = refusal.is_none() || !has_unreadable_rows;
+        let mut body = DryRunBody::new(if has_rows { rows } else { 0 }, findings);
         body.excluded_count = (excluded > 0).then_some(excluded);
         match refusal {
             Some(refusal) => body.summary = refusal.summary,
-            None => body.skip(&invalid),
+            None => body.skip(&invalid, other_rows),
         }
         if request.include_rows != Some(true) || !has_rows {
             return Ok(dry_run(body));

@@ -4,7 +4,7 @@ use serde::{Serialize, Serializer};
 use utoipa::ToSchema;
 
 use super::draft::Draft;
-use crate::composition::Violation;
+use super::other_rows::OtherRows;
 use crate::error::Detail;
 use crate::preview::JudgedBody;
 use crate::template::{Extreme, InvalidRows, Values};
@@ -73,12 +73,7 @@ impl Serialize for RowsOf {
 }
 
 impl DryRunBody {
-    pub(super) fn new(row_count: usize, errors: Vec<Violation>, others: Vec<JudgedBody>) -> Self {
-        let violations: Vec<_> = errors
-            .into_iter()
-            .map(JudgedBody::from)
-            .chain(others)
-            .collect();
+    pub(super) fn new(row_count: usize, violations: Vec<JudgedBody>) -> Self {
         Self {
             valid: violations.iter().all(|finding| finding.severity != "error"),
             row_count,
@@ -91,16 +86,17 @@ impl DryRunBody {
         }
     }
 
-    pub(super) fn skip(&mut self, invalid: &InvalidRows) {
-        self.invalid_rows.extend(
-            invalid
-                .by_row()
-                .iter()
-                .map(|(index, violations)| InvalidRow {
+    pub(super) fn skip(&mut self, invalid: &InvalidRows, other_rows: &OtherRows) {
+        self.invalid_rows
+            .extend(invalid.by_row().iter().map(|(index, violations)| {
+                InvalidRow {
                     row: index + 1,
-                    errors: violations.iter().cloned().map(Detail::from).collect(),
-                }),
-        );
+                    errors: violations
+                        .iter()
+                        .map(|violation| other_rows.error(violation.clone()))
+                        .collect(),
+                }
+            }));
     }
 
     /// Moves the rows into the response.

@@ -12,6 +12,7 @@ mod inputs;
 mod manifest;
 mod next_row;
 mod object;
+mod other_rows;
 pub(super) mod read;
 pub(super) mod retry;
 pub(super) mod rows;

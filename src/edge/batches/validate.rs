@@ -8,6 +8,7 @@ use framelane_model::capability::Capability;
 
 use super::cost::BatchCost;
 use super::draft::{Draft, MAX_BYTES};
+use super::other_rows::OtherRows;
 use crate::admin::violation;
 use crate::composition::{
     Composition, Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
@@ -35,6 +36,7 @@ pub(super) struct Totals {
     pub(super) warnings: Vec<Warning>,
     /// The index of that row for each `unused_data` warning, by its path.
     pub(super) unused_data_rows: BTreeMap<String, usize>,
+    pub(super) other_rows: OtherRows,
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests, uploads and imports determine them.
     pub(super) seconds: f64,
@@ -176,6 +178,7 @@ impl Totals {
                 warning
                     .message
                     .insert_str(0, &super::row_prefix(&row.name(index)));
+                self.other_rows.add_warning(&warning, index);
                 self.warnings.push(warning);
             }
         }
@@ -223,6 +226,7 @@ impl Totals {
         }
         for (name @ (field, value), other_remedy) in &claims {
             if let Some(&first) = self.names.get(name) {
+                self.other_rows.add_duplicate(self.rows, first);
                 let message = format!(
                     "{value:?} is also that of {}; use a placeholder that differs in every row{other_remedy}",
                     draft.row_name(first)

@@ -94,7 +94,7 @@ pub use table::{Row, Table, manifest_line};
 #[doc(hidden)]
 pub use triage::{Refusal, Triage};
 #[doc(hidden)]
-pub use unused::merge_unused_data;
+pub use unused::{merge_unused_data, row_index};
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;

@@ -300,7 +300,8 @@ pub fn merge_unused_data(
 }
 
 /// The index in a path like `rows[11].price`.
-fn row_index(path: &str) -> Option<usize> {
+#[doc(hidden)]
+pub fn row_index(path: &str) -> Option<usize> {
     let (index, _) = path.strip_prefix("rows[")?.split_once(']')?;
     index.parse().ok()
 }
