@@ -5,6 +5,7 @@
 )]
 
 mod blocks;
+mod blurs;
 mod chromium;
 mod frosted;
 mod masks;

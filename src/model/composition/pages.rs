@@ -17,7 +17,7 @@ use super::contract::{
     S3Destination, Transition, Visual, Word, WordAnimation,
 };
 use super::fields::object::{Change, Field, Object as _, Presence, Table};
-use super::flex::FlexItem;
+use super::flex::Extras;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
@@ -43,7 +43,7 @@ const BASES: [(&str, &str); 2] = [("box", "scene"), ("media", "video")];
 const OBJECTS: [(&Table, &str); 35] = [
     (FitSpeed::TABLE, "late-values.md#fitted-speed"),
     (Utterance::TABLE, "audio.md#speech"),
-    (FlexItem::TABLE, "box.md#children"),
+    (Extras::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
     (SilenceRemoval::TABLE, "video.md#cuts"),
     (Focus::TABLE, "image.md#focus"),

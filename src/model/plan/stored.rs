@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 24;
+pub const VERSION: u32 = 25;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -120,8 +120,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                24,
-                "0c76eb1651e8167fe2ac780e9e659d9855b3e7d16a0ff03a534334cd0bf37af5"
+                25,
+                "bb85a7ef839d7d189f472d2c5b074cf2e2c9136a57d09257abe52c635b683e8e"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -327,6 +327,15 @@ impl Layer {
         (whole(width), whole(height))
     }
 
+    /// The canvas pixels per unit of the box that the lengths of its `distortion` refer to.
+    #[doc(hidden)]
+    pub fn distortion_scale(&self) -> f64 {
+        /// Bounds the margin, and so the memory, of an element that is scaled far down.
+        const MIN_SCALE: f64 = 0.25;
+        let Homography { a, b, c, d, .. } = self.rest.unwrap_or(self.transform);
+        (a * d - b * c).abs().sqrt().max(MIN_SCALE)
+    }
+
     /// A picture that fills a box of `size` at the canvas's corner, and nothing else.
     pub fn plain(content: Content, size: (f64, f64)) -> Self {
         Self {

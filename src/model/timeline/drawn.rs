@@ -1,14 +1,14 @@
 //! How far what is drawn of an element reaches out of its box.
 
-use super::TextBlock;
 use super::cues::Written;
+use super::{TextBlock, filter_blur};
 use crate::composition::{Element, ElementKind, TextStyle, Visual};
 use crate::scene::{Decoration, Homography, Layer, Rect};
 
 /// Left, top, right and bottom in the coordinates of a box.
 pub(super) type Edges = [f64; 4];
 
-/// What is drawn of an element at rest, with its box of `size` and its shadow. `text` is what it shows, if it is one.
+/// What is drawn of an element at rest, with its box of `size`, its shadow and its blur. `text` is what it shows, if it is one.
 pub(super) fn drawn(
     element: &Element,
     text: Option<Written<'_>>,
@@ -39,7 +39,8 @@ pub(super) fn drawn(
         }
         _ => box_edges,
     };
-    let reach = decoration.map_or(0.0, Decoration::reach);
+    let reach =
+        decoration.map_or(0.0, Decoration::reach) + filter_blur::reach(visual.added().filter_blur);
     grown(edges, (reach, reach))
 }
 

@@ -6,6 +6,7 @@ use shaders::pose::{Distortion, Pose, UnitPose};
 use super::captions;
 use super::cues::Written;
 use super::drawn::drawn;
+use super::filter_blur;
 use super::groups::Inherited;
 use super::keyframes;
 use super::layout::{self, Natural};
@@ -125,7 +126,8 @@ impl Timeline {
         let distortion = std::mem::replace(&mut pose.distortion, Distortion::NONE);
         let distortion = [distortion, group.distortion]
             .into_iter()
-            .find(|own| *own != Distortion::NONE);
+            .filter(|own| *own != Distortion::NONE)
+            .reduce(Distortion::and);
         let is_at_rest = Pose { wipe: None, ..pose } == Pose::REST;
         let transform = if is_at_rest {
             placement.transform
@@ -164,10 +166,12 @@ impl Timeline {
             layout::detail(sharp, scale, Natural::Lines(lines), drawn) * view.scale
         };
         let text_overrides = self.text_overrides(element, at);
+        let blur = visual.added().filter_blur;
+        let detail = filter_blur::reduced_detail(detail, blur);
         let setting = self.setting(element, at, size, shown, detail);
         let table = self.tables.get(element.index).copied().flatten();
         let table = table.and_then(|table| self.sources.get(table));
-        Some(view.of_layer(Layer {
+        let layer = view.of_layer(Layer {
             earlier: self.earlier(element, content, sampled),
             table: table.map(|table| table.digest),
             units,
@@ -204,7 +208,8 @@ impl Timeline {
             blend: motions::blend(visual),
             nested: None,
             backdrop: None,
-        }))
+        });
+        Some(filter_blur::apply(layer, blur))
     }
 
     /// The setting for the effects of an element with a box of `size`, whose image has the size `shown`.

@@ -16,6 +16,7 @@ mod drawn;
 #[cfg(test)]
 mod easing_tests;
 mod evaluate;
+mod filter_blur;
 mod flex;
 mod follow;
 mod frame_table;

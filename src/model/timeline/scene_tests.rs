@@ -351,11 +351,11 @@ fn violations_name_the_nested_field() {
         (
             json!({"elements": [inner(json!({"blur": 9}))]}),
             "elements[0].elements[1].blur",
-            "mean backdrop_blur",
+            "mean filter_blur",
         ),
         (
-            json!({"elements": [{"type": "text", "text": "a", "duration": 1, "blur": 9}]}),
-            "elements[0].blur",
+            json!({"elements": [{"type": "text", "text": "a", "duration": 1, "lut_intensity": 9}]}),
+            "elements[0].lut_intensity",
             "field of video, image, scene",
         ),
         (

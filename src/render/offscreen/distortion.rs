@@ -8,8 +8,6 @@ use super::{Bench, aligned, pixels};
 use crate::geometry::drawn_region;
 use crate::{Part, PixelRect};
 
-/// Bounds the margin, and so the memory, of an element that is scaled far down.
-const MIN_SCALE: f64 = 0.25;
 /// The side of an explosion's tile, in pixels at 1080p.
 const TILE: f64 = 90.0;
 
@@ -22,9 +20,9 @@ impl Bench {
             width,
             height,
         } = drawn_region(&self.layer, &self.area)?;
-        let Homography { a, b, c, d, .. } = self.layer.rest.unwrap_or(self.layer.transform);
+        let Homography { a, c, .. } = self.layer.rest.unwrap_or(self.layer.transform);
         // Canvas pixels per unit of the box, and the canvas's y axis in the box.
-        let scale = (a * d - b * c).abs().sqrt().max(MIN_SCALE);
+        let scale = self.layer.distortion_scale();
         let down = [c, a].map(|part| part / libm::hypot(a, c).max(f64::EPSILON));
         // A transparent border, for filters that repeat the edge.
         let [dx, dy] = distortion.reach(down).map(|reach| {

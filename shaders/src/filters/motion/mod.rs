@@ -60,7 +60,9 @@ impl Distortion {
     };
 
     /// Both together. Of two patterns of one kind, the first applies.
-    pub(crate) fn and(self, other: Self) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn and(self, other: Self) -> Self {
         Self {
             blur: libm::hypot(self.blur, other.blur),
             smear: libm::hypot(self.smear, other.smear),

@@ -112,9 +112,11 @@ fn is_plain(scene: &SceneElement, default: &SceneElement) -> bool {
     let own = &scene.visual;
     let mut allowed = Visual {
         z_index: own.z_index,
+        item: own.item.clone(),
         ..default.visual.clone()
     };
-    if scene.flex.is_some() && scene.transitions.is_empty() {
+    let is_simple_box = scene.flex.is_some() && scene.transitions.is_empty();
+    if is_simple_box {
         allowed = Visual {
             x: own.x,
             y: own.y,
@@ -131,11 +133,15 @@ fn is_plain(scene: &SceneElement, default: &SceneElement) -> bool {
             shadow_blur: own.shadow_blur,
             shadow_x: own.shadow_x,
             shadow_y: own.shadow_y,
-            item: own.item.clone(),
             ..allowed
         };
     }
-    scene.common.keyframes.is_none() && scene.look == default.look && *own == allowed
+    let is_placed_alike = own.flex_item().is_none() || is_simple_box;
+    is_placed_alike
+        && own.added().filter_blur == 0.0
+        && scene.common.keyframes.is_none()
+        && scene.look == default.look
+        && *own == allowed
 }
 
 fn of_boxes(composition: &mut Composition) {
@@ -159,7 +165,7 @@ fn of_boxes(composition: &mut Composition) {
         let has_reflow = boxes.any(|flex| flex.reflow.is_some());
         for index in tree {
             let visual = composition.elements[index].visual_mut();
-            if let Some(item) = visual.and_then(|visual| visual.item.as_mut()) {
+            if let Some(item) = visual.and_then(Visual::flex_item_mut) {
                 item.is_reflowed = has_reflow;
             }
         }
@@ -236,7 +242,7 @@ fn of_shape(shape: &mut Shape, fields: &Value) {
     }
     if shape.qr.is_some()
         && fields["flex_shrink"].is_null()
-        && let Some(item) = &mut shape.visual.item
+        && let Some(item) = shape.visual.flex_item_mut()
     {
         item.flex_shrink = 0.0;
     }

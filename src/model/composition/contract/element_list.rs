@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, FlexContainer, FlexItem, Position, UNTIL_END};
+use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, Extras, FlexContainer, Position, UNTIL_END};
 use super::media::MEDIA;
 use super::{
     Audio, Element, ElementGiven, ElementKind, ElementType, Image, SceneElement, Shape, Text,
@@ -227,7 +227,7 @@ fn element(
         .visual_mut()
         .filter(|_| is_in_box || kind == ElementType::Box)
     {
-        let item = visual.item.insert(FlexItem::read(reader));
+        let item = visual.item.insert(Extras::read(reader));
         if !is_in_box {
             item.position = Some(Position::Absolute);
         }

@@ -1,5 +1,6 @@
 //! The box element: a scene whose elements are laid out as CSS flexbox.
 
+use super::added::Added;
 use super::{Common, Composition, Element, SceneElement, Visual};
 use crate::composition::fields::adapters::{Computed, Replaceable, Synonym};
 use crate::composition::fields::css::{Hyphenated, Shorthand};
@@ -145,8 +146,9 @@ object! {
         overflow: Overflow, or "\"auto\"" = Choice::<Overflow>::NEW;
     }
 
-    /// The layout of a box, or of a child of one.
-    FlexItem / FlexItemGiven = "flex_item" {
+    /// The layout of a box or of a child of one, and the fields that [`Visual`] and its parts cannot gain. Callers cannot
+    /// name this type, so it may grow.
+    Extras / ExtrasGiven = "flex_item" {
         /// In a box: `absolute` is placed and sized as in a scene, and takes no space.
         position: Position, implied = Replaceable(Choice::<Position>::NEW, || Some(Position::Static));
         /// In a box: share of the free space on the main axis. Defaults to 0.
@@ -170,14 +172,27 @@ object! {
         max_height: Length, optional = DISTANCE;
         /// Whether a `reflow` in its tree of boxes may move it.
         is_reflowed: bool, implied = Computed(Some(false));
+    } private {
+        /// Whether the element is neither a box nor in one, so that the members above do not apply.
+        is_outside_boxes: bool;
+        /// The values of the element's `extra` fields.
+        added: Added;
     }
 }
 
 impl Visual {
+    /// Its layout, if it is a box or in one.
+    pub(crate) fn flex_item(&self) -> Option<&Extras> {
+        self.item.as_ref().filter(|item| !item.is_outside_boxes)
+    }
+
+    pub(crate) fn flex_item_mut(&mut self) -> Option<&mut Extras> {
+        self.item.as_mut().filter(|item| !item.is_outside_boxes)
+    }
+
     /// Whether a box decides its position.
     pub(crate) fn is_in_flow(&self) -> bool {
-        self.item
-            .as_ref()
+        self.flex_item()
             .is_some_and(|item| item.position == Position::Static)
     }
 }
@@ -188,8 +203,8 @@ impl Element {
         self.scene()?.flex.as_ref()
     }
 
-    pub(crate) fn flex_item(&self) -> Option<&FlexItem> {
-        self.visual()?.item.as_ref()
+    pub(crate) fn flex_item(&self) -> Option<&Extras> {
+        self.visual()?.flex_item()
     }
 
     /// Whether a box decides its position.

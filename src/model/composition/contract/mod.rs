@@ -2,6 +2,7 @@
 //! defaults to. Validation, the JSON Schema, `/v1/capabilities` and the types that the renderer works
 //! with are all made from these descriptions.
 
+pub(crate) mod added;
 mod animation;
 mod composition;
 mod content_type;

@@ -3,7 +3,7 @@
 use super::composition::TRANSITIONS;
 use super::element_list::Children;
 use super::flex::{FlexContainer, FlexContainerGiven};
-use super::shape::BACKDROP;
+use super::shape::BLUR;
 use super::{Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
 use crate::composition::Rgba;
 use crate::composition::fields::adapters::Computed;
@@ -29,7 +29,7 @@ object! {
         /// The layout of its elements, if it is a box.
         flex: FlexContainer, optional = Computed::<FlexContainerGiven>(None);
         /// Blurs what is below its box: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
-        backdrop_blur: f64, or "0" = BACKDROP;
+        backdrop_blur: f64, or "0" = BLUR;
     } including {
         /// Its timing.
         common: Common;

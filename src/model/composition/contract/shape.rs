@@ -17,7 +17,7 @@ use crate::composition::path_data::MAX_COORDINATE;
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Length, PathData, Rgba};
 
-pub(super) const BACKDROP: Viewport<Number> = Viewport(Number {
+pub(super) const BLUR: Viewport<Number> = Viewport(Number {
     min: 0.0,
     max: 500.0,
     above: false,
@@ -154,9 +154,9 @@ object! {
         /// Set once validation has converted `points` or `qr` to `path`, which empties `points`.
         path_fit: PathFit, optional = Computed::<PathFit>(None);
         /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
-        backdrop_blur: f64, or "0" = BACKDROP;
+        backdrop_blur: f64, or "0" = BLUR;
         /// Pixelates what is below the shape: the cell size in pixels, 0 to 500, or in viewport units.
-        backdrop_pixelate: f64, or "0" = BACKDROP;
+        backdrop_pixelate: f64, or "0" = BLUR;
     } including {
         /// Its timing.
         common: Common [Change::required("duration")];

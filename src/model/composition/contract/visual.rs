@@ -4,9 +4,9 @@ use shaders::catalogue;
 use shaders::programs::frame::MaskShape;
 
 use super::Z_INDEX;
-use super::flex::FlexItem;
+use super::flex::Extras;
 use super::names::{Easing, MotionScope};
-use super::shape::OffsetRotate;
+use super::shape::{BLUR, OffsetRotate};
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
 use crate::composition::fields::animated::{EasingOrCurve, OtherCurve};
 use crate::composition::fields::names::Choice;
@@ -99,9 +99,13 @@ object! {
         masked_element: usize, optional = Computed::<usize>(None);
         /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
         scale: f64, or "\"100%\"" = FACTOR;
+    } extra {
+        /// Blurs the finished element beyond its box, as CSS `filter: blur()`: the Gaussian sigma in pixels, 0 to 500, or in
+        /// viewport units.
+        filter_blur: f64, or "0" = BLUR;
     } including {
-        /// Its layout, if it is a box or in one.
-        item: Option<FlexItem>;
+        /// Its layout, if it is a box or in one, and its `extra` fields.
+        item: Option<Extras>;
     }
 
     /// An entrance, exit, loop or Ken Burns animation.

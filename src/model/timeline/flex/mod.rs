@@ -215,7 +215,7 @@ pub(super) fn place(visual: &mut Visual, [x, y, width, height]: [f64; 4]) {
 pub(super) fn adopt(element: &mut Element, resolved: &Element) -> Option<()> {
     let visual = element
         .visual_mut()
-        .filter(|visual| visual.item.is_some())?;
+        .filter(|visual| visual.flex_item().is_some())?;
     let laid_out = resolved.visual()?;
     visual.x = laid_out.x;
     visual.y = laid_out.y;

@@ -11,7 +11,7 @@ use crate::scene::{Content, Decoration, Evaluated, Homography, Layer};
 use crate::timeline::drawn::{Edges, both, drawn, grown, intersection};
 use crate::timeline::nesting::View;
 use crate::timeline::stack::Placed;
-use crate::timeline::{Timeline, layout, looks};
+use crate::timeline::{Timeline, filter_blur, layout, looks};
 
 /// Larger than any view, and small enough to be transformed.
 const EVERYWHERE: Edges = [-1e7, -1e7, 1e7, 1e7];
@@ -125,7 +125,8 @@ impl Timeline {
 
         let own = grown([0.0, 0.0, size.0, size.1], (inner.reach(), inner.reach()));
         let children = self.child_bounds(element, self.time_of(frame.0), Extent::Raster);
-        let edges = edges_in_view(layer, own, &children, outer)?;
+        let blur = filter_blur::reach(scene.visual.added().filter_blur);
+        let edges = edges_in_view(layer, own, &children, blur, outer)?;
         let shown = (edges[2] - edges[0], edges[3] - edges[1]);
         let (width, height) = self.output_view().pixels();
         let max_pixels = MAX_OUTPUTS * width * height + size.0 * size.1 * layer.detail.powi(2);
@@ -147,11 +148,18 @@ impl Timeline {
     }
 }
 
-/// The bounds of a box and of the parts of its `children` that `view` shows, now or when the box rests.
-fn edges_in_view(layer: &Layer, own: Edges, children: &[Edges], view: View) -> Option<Edges> {
+/// The bounds of a box and of the parts of its `children` that `view` shows, now or when the box rests. Its
+/// `filter_blur` brings what is up to `blur` away into view.
+fn edges_in_view(
+    layer: &Layer,
+    own: Edges,
+    children: &[Edges],
+    blur: f64,
+    view: View,
+) -> Option<Edges> {
     // One pixel is for antialiasing.
     let margin = blur_reach(layer) + 1.0 / layer.detail;
-    let reach = margin + layer.decoration.as_ref().map_or(0.0, Decoration::reach);
+    let reach = margin + blur + layer.decoration.as_ref().map_or(0.0, Decoration::reach);
     let (width, height) = view.pixels();
     let window = |transform: Homography| {
         let edges = projected(&transform.inverse()?, [0.0, 0.0, width, height]);
