@@ -250,7 +250,8 @@ impl Stage {
                 light: layer.light,
                 marks: &layer.marks,
             };
-            self.text.draw(style, &drawing)?
+            let baselines = overrides.and_then(TextOverrides::baseline_grid);
+            self.text.draw_on(baselines, style, &drawing)?
         };
         self.texts.push(Text {
             key,

@@ -14,6 +14,7 @@ mod path_following;
 mod polylines;
 mod shapes;
 mod spans;
+mod steady_text;
 mod text;
 mod text_motions;
 mod ticker;

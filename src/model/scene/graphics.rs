@@ -94,9 +94,55 @@ pub struct TextOverrides {
     pub(crate) text_color: Rgba,
     pub(crate) stroke_color: Option<Rgba>,
     pub(crate) background_color: Option<Rgba>,
+    #[serde(default)]
+    pub(crate) baseline_grid: Option<BaselineGrid>,
+}
+
+/// The pixel rows that a text has at 100 %. In a moving camera, its baselines are rounded to these and then magnified:
+/// rounding them to the output's rows would make the text jump.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct BaselineGrid {
+    /// The bits of the rows per unit of the box.
+    scale: u64,
+    /// The bits of the position of the box's top edge within a row.
+    phase: u64,
+}
+
+impl BaselineGrid {
+    pub(crate) fn new(scale: f64, phase: f64) -> Self {
+        Self {
+            scale: scale.to_bits(),
+            phase: phase.to_bits(),
+        }
+    }
+
+    /// The edge of a row that is nearest to `y`, after a `bias` in rows. Both `y` and the result are in the box.
+    pub fn nearest(self, y: f64, bias: f64) -> f64 {
+        let scale = f64::from_bits(self.scale);
+        let phase = f64::from_bits(self.phase);
+        ((y * scale + phase + bias).round() - phase) / scale
+    }
 }
 
 impl TextOverrides {
+    /// Those that change nothing of `style`.
+    pub(crate) fn of(style: &TextStyle) -> Self {
+        Self {
+            text: None,
+            text_color: style.text_color,
+            stroke_color: style.stroke_color,
+            background_color: style.background_color,
+            baseline_grid: None,
+        }
+    }
+
+    /// `None`: baselines are rounded to the output's rows.
+    #[doc(hidden)]
+    pub fn baseline_grid(&self) -> Option<BaselineGrid> {
+        self.baseline_grid
+    }
+
     /// `style` with `overrides`, if there are any.
     pub fn apply<'a>(overrides: Option<&Self>, style: &'a TextStyle) -> Cow<'a, TextStyle> {
         let Some(overrides) = overrides else {

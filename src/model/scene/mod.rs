@@ -11,6 +11,8 @@ mod text_units;
 use std::sync::Arc;
 
 use framelane_types::Digest;
+#[doc(hidden)]
+pub use graphics::BaselineGrid;
 pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
 #[doc(hidden)]
 pub use outline::subpaths;

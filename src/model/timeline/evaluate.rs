@@ -152,20 +152,29 @@ impl Timeline {
         let is_vector = self
             .source_of(element.index)
             .is_some_and(|(_, info)| info.is_vector());
+        let own_detail;
         let detail = if is_picture && !is_vector && !element.is_plain_box() {
             let visual = if element.scene().is_some() {
                 sharp
             } else {
                 visual
             };
-            let detail = layout::detail(visual, group.scale, natural, drawn) * view.scale;
-            detail.min(layout::MOST_DETAIL * self.composition.render_scale.max(1.0))
+            own_detail = layout::detail(visual, group.scale, natural, drawn);
+            (own_detail * view.scale)
+                .min(layout::MOST_DETAIL * self.composition.render_scale.max(1.0))
         } else {
             // Like text, a shape or an SVG has no resolution of its own.
             let scale = self.raster_scale(visual, &pose, &units, &splits, &group);
-            layout::detail(sharp, scale, Natural::Lines(lines), drawn) * view.scale
+            own_detail = layout::detail(sharp, scale, Natural::Lines(lines), drawn);
+            own_detail * view.scale
         };
-        let text_overrides = self.text_overrides(element, at);
+        let mut text_overrides = self.text_overrides(element, at);
+        if let Some(written) = written.filter(|_| !view.is_survey)
+            && let Some(grid) = self.baseline_grid(element, &rest.unwrap_or(transform), own_detail)
+        {
+            let overrides = text_overrides.get_or_insert(TextOverrides::of(written.style));
+            overrides.baseline_grid = Some(grid);
+        }
         let blur = visual.added().filter_blur;
         let detail = filter_blur::reduced_detail(detail, blur);
         let setting = self.setting(element, at, size, shown, detail);

@@ -148,9 +148,7 @@ impl Timeline {
         });
         (number.is_some() || text.common.keyframes.is_some()).then_some(TextOverrides {
             text: number,
-            text_color: style.text_color,
-            stroke_color: style.stroke_color,
-            background_color: style.background_color,
+            ..TextOverrides::of(style)
         })
     }
 }

@@ -70,6 +70,7 @@ mod span_index;
 #[cfg(test)]
 mod speech_tests;
 mod stack;
+mod steady_text;
 mod stills;
 #[doc(hidden)]
 pub mod subtitle_file;

@@ -8,6 +8,7 @@ mod fonts;
 mod glyph_cache;
 mod layout;
 mod lines;
+mod magnified_rows;
 mod overshoot;
 mod paint;
 mod parts;
@@ -29,6 +30,7 @@ pub use fonts::{
 use framelane_types::Digest;
 use glyph_cache::GlyphCache;
 use layout::{Block, Glyph};
+use magnified_rows::MagnifiedRows;
 use paint::Paint;
 use parts::Grid;
 use raster::Bounds;
@@ -41,7 +43,7 @@ use super::pixels::rgba_frame;
 use super::{Part, RenderError};
 use framelane_media::Frame;
 use framelane_model::composition::TextStyle;
-use framelane_model::scene::{Mark, Rect, TextSplit};
+use framelane_model::scene::{BaselineGrid, Mark, Rect, TextSplit};
 use framelane_model::timeline::{TextBlock, TextMeasure};
 
 /// Pixels per em beyond which nothing is drawn: an outline's mask would fill the memory.
@@ -199,6 +201,16 @@ impl TextEngine {
         style: &TextStyle,
         drawing: &Drawing<'_>,
     ) -> Result<Option<TextPicture>, RenderError> {
+        self.draw_on(None, style, drawing)
+    }
+
+    /// The same with its baselines on the grid `baselines`, if there is one.
+    pub(crate) fn draw_on(
+        &self,
+        baselines: Option<BaselineGrid>,
+        style: &TextStyle,
+        drawing: &Drawing<'_>,
+    ) -> Result<Option<TextPicture>, RenderError> {
         let &Drawing {
             size,
             detail,
@@ -226,7 +238,13 @@ impl TextEngine {
         let top = style.top(size.1, block.height);
         let origin = (fraction.0, fraction.1 + top * detail);
         let drawing = &Drawing { detail, ..*drawing };
-        let paint = |block: &Block| Paint::new(style, block, origin, drawing);
+        let rows = baselines.map(|grid| MagnifiedRows {
+            grid,
+            top,
+            detail,
+            fraction: fraction.1,
+        });
+        let paint = |block: &Block| Paint::new(style, block, origin, rows, drawing);
         let window = pixels_of(drawing.window, detail, fraction);
         let grid = Grid {
             detail,
@@ -234,7 +252,10 @@ impl TextEngine {
             origin,
         };
         let mut ink = |glyphs: &[Glyph], paint: &Paint| {
-            let glyphs = glyphs.iter().map(|glyph| glyph.enlarged(detail));
+            let glyphs = glyphs.iter().map(|glyph| match rows {
+                Some(rows) => rows.place(glyph),
+                None => glyph.enlarged(detail),
+            });
             let glyphs: Vec<_> = glyphs.collect();
             raster::draw(fonts, stamps, &glyphs, origin, paint, window)
         };

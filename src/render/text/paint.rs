@@ -2,6 +2,7 @@
 
 use super::Drawing;
 use super::layout::{Block, Line, narrow};
+use super::magnified_rows::MagnifiedRows;
 use super::raster::Bounds;
 use crate::geometry::overlap;
 use crate::pixels::round_to_byte;
@@ -71,6 +72,7 @@ impl Paint {
         style: &TextStyle,
         block: &Block,
         origin: (f64, f64),
+        rows: Option<MagnifiedRows>,
         drawing: &Drawing<'_>,
     ) -> Self {
         let &Drawing {
@@ -108,6 +110,13 @@ impl Paint {
                 centre + half,
                 radius.min(half).min((right - left) / 2.0),
             );
+            if let Some(rows) = rows {
+                return Slab {
+                    top: rows.nearest(centre - half, -0.01),
+                    bottom: rows.nearest(centre + half, 0.01),
+                    ..slab
+                };
+            }
             // Whole pixels leave no seam between lines.
             Slab {
                 top: (slab.top - 0.01).round(),
@@ -117,7 +126,11 @@ impl Paint {
         };
         let plate = plate.map(|(left, right)| {
             if style.background_style != BackgroundStyle::Block {
-                return block.lines.iter().map(behind_line).collect::<Vec<_>>();
+                let mut slabs: Vec<_> = block.lines.iter().map(behind_line).collect();
+                let seams = slabs.windows(2).filter(|_| rows.is_some());
+                let seams: Vec<_> = seams.filter_map(|pair| pair[0].seam_to(&pair[1])).collect();
+                slabs.extend(seams);
+                return slabs;
             }
             let (top, bottom) = (-padding.1, block.height + padding.1);
             let radius = corners.min((bottom - top) / 2.0);
@@ -206,6 +219,19 @@ impl Paint {
 }
 
 impl Slab {
+    /// Covers the row in which it ends and `next` starts. Their partial coverages would leave that row translucent.
+    fn seam_to(&self, next: &Self) -> Option<Self> {
+        let seam = Self {
+            left: (self.left + self.radius).max(next.left + next.radius),
+            top: next.top.floor(),
+            right: (self.right - self.radius).min(next.right - next.radius),
+            bottom: self.bottom.ceil(),
+            radius: 0.0,
+        };
+        let is_split = next.top <= self.bottom && seam.bottom - seam.top == 1.0;
+        (is_split && seam.left < seam.right).then_some(seam)
+    }
+
     /// The pixels that it touches.
     pub(super) fn bounds(&self) -> Bounds {
         Bounds {

@@ -28,12 +28,10 @@ pub(super) struct Strip {
 impl Strip {
     /// Takes the content out of a text's layer, which keeps its placement and decoration.
     pub(super) fn take(outer: &mut Layer, style: &TextStyle) -> Self {
-        let colors = outer.text_overrides.take().unwrap_or(TextOverrides {
-            text: None,
-            text_color: style.text_color,
-            stroke_color: style.stroke_color,
-            background_color: style.background_color,
-        });
+        let colors = outer
+            .text_overrides
+            .take()
+            .unwrap_or(TextOverrides::of(style));
         let background = if style.background {
             faded(
                 colors.background_color.unwrap_or(Rgba::BLACK),

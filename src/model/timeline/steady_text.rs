@@ -1,0 +1,48 @@
+//! The grid on which a text in a moving scene has its baselines.
+
+use super::Timeline;
+use crate::composition::{Element, Motion};
+use crate::scene::{BaselineGrid, Homography};
+
+impl Timeline {
+    /// The grid of a text that rests at `resting` in its parent, with `detail` pixels per unit at 100 %. `None`: no scene
+    /// around it moves.
+    pub(super) fn baseline_grid(
+        &self,
+        text: &Element,
+        resting: &Homography,
+        detail: f64,
+    ) -> Option<BaselineGrid> {
+        let ancestors = || self.composition.ancestors(text);
+        let depth = ancestors().position(|scene| self.moves_content(scene))?;
+        let scale = self.output_view().scale;
+        let is_upright = resting.is_affine() && (resting.b, resting.c) == (0.0, 0.0);
+        let is_aligned = is_upright && (resting.d - detail).abs() < 1e-9;
+        let between = ancestors().take(depth);
+        let offsets = between.filter_map(|scene| Some(self.placement(scene)?.transform.f));
+        let top = (resting.f + offsets.sum::<f64>()) * scale;
+        let phase = if is_aligned { top - top.floor() } else { 0.0 };
+        Some(BaselineGrid::new(detail * scale, phase))
+    }
+
+    /// Whether the transform, `zoom` or `focus` of a scene or box is animated.
+    fn moves_content(&self, scene: &Element) -> bool {
+        let has_track = scene.common().keyframes.as_ref().is_some_and(|keys| {
+            let lengths = [&keys.x, &keys.y];
+            let numbers = [&keys.scale, &keys.x_scale, &keys.y_scale, &keys.zoom];
+            lengths.iter().any(|track| track.is_some())
+                || numbers.iter().any(|track| track.is_some())
+                || keys.focus.is_some()
+        });
+        let motions = scene.visual().map_or(&[][..], |visual| &visual.motion);
+        has_track
+            || motions.iter().any(moves)
+            || scene.offset_path().is_some()
+            || self.composition.is_grouped(scene)
+    }
+}
+
+fn moves(motion: &Motion) -> bool {
+    let name = motion.kind.name;
+    motion.custom.is_some() || !(name == "fade" || name.starts_with("wipe_"))
+}
