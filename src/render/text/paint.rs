@@ -1,7 +1,7 @@
 //! What lies under and over letters: plates, lines along the text, outlines. Only sizes and colours; no glyphs.
 
 use super::Drawing;
-use super::layout::{Block, Line, narrow};
+use super::layout::{Block, Line, SpokenPart, narrow};
 use super::magnified_rows::MagnifiedRows;
 use super::raster::Bounds;
 use crate::geometry::overlap;
@@ -11,6 +11,8 @@ use framelane_model::scene::Mark;
 
 /// Radius of the corners behind a marked word in em, where none is given.
 const ROUND: f64 = 0.16;
+/// The space between a marked word's box and its neighbours' outlines, and the box's least padding, in em.
+const CLEARANCE: f64 = 0.06;
 /// The default corner radius of `line_round` backgrounds in em.
 const LINE_RADIUS: f64 = 0.25;
 
@@ -149,7 +151,10 @@ impl Paint {
             let parts = block.words.iter().filter(|part| mark.holds(part.word));
             parts.filter_map(move |part| {
                 let line = block.lines.get(part.line)?;
-                let (across, down) = style.word_padding(size);
+                let (mut across, down) = style.word_padding(size);
+                if padding.0 <= 0.0 {
+                    across = across.min(padding_beside_neighbours(style, block, mark, part));
+                }
                 let (left, right) = (part.extent.0 - across, part.extent.1 + across);
                 let top = line.baseline - part.reach.0 - down;
                 let bottom = line.baseline + part.reach.1 + down;
@@ -277,6 +282,22 @@ impl Slab {
         }
         straight
     }
+}
+
+/// The horizontal padding with which the box of `part` clears the other words of its line.
+fn padding_beside_neighbours(
+    style: &TextStyle,
+    block: &Block,
+    mark: &Mark,
+    part: &SpokenPart,
+) -> f64 {
+    let words = block.words.iter();
+    let neighbours = words.filter(|other| other.line == part.line && !mark.holds(other.word));
+    let gaps = neighbours
+        .map(|other| (other.extent.0 - part.extent.1).max(part.extent.0 - other.extent.1));
+    let gap = gaps.fold(f64::INFINITY, f64::min);
+    let outline = style.outline().unwrap_or(0.0) / 2.0;
+    (gap - (outline + CLEARANCE) * style.font_size).max(CLEARANCE * style.font_size)
 }
 
 /// Top and thickness of the line along a line of text.
