@@ -45,14 +45,36 @@ pub(super) fn blurred((ink, pixels): &Picture, sigma: f64, window: Bounds) -> Pi
     let Some(to) = grown(*ink, reach, reach).cut(window) else {
         return (*ink, pixels.clone());
     };
-    let mut soft = vec![0; to.width() * to.height() * 4];
-    for channel in 0..4 {
-        let mask = Mask::of(*ink, pixels, channel, to).blurred(sigma);
-        for (pixel, value) in soft.chunks_exact_mut(4).zip(mask.values) {
-            pixel[channel] = round_to_byte(f64::from(value) * 255.0);
+    let mut soft = vec![[0; 4]; to.width() * to.height()];
+    if let Some(color) = only_color(pixels.as_chunks().0) {
+        let by_alpha: [[u8; 4]; 256] =
+            std::array::from_fn(|alpha| color.map(|share| to_byte(share * float(alpha))));
+        let alphas = Mask::of(*ink, pixels, 3, to).blurred(sigma);
+        for (pixel, alpha) in soft.iter_mut().zip(alphas.values) {
+            *pixel = by_alpha[usize::from(to_byte(alpha * 255.0))];
+        }
+    } else {
+        for channel in 0..4 {
+            let mask = Mask::of(*ink, pixels, channel, to).blurred(sigma);
+            for (pixel, value) in soft.iter_mut().zip(mask.values) {
+                pixel[channel] = to_byte(value * 255.0);
+            }
         }
     }
-    (to, soft)
+    (to, soft.into_flattened())
+}
+
+/// Each channel as a share of alpha, if all `pixels` have that colour within their rounding.
+fn only_color(pixels: &[[u8; 4]]) -> Option<[f32; 4]> {
+    let densest = pixels.iter().max_by_key(|pixel| pixel[3])?.map(i32::from);
+    let has_color = |pixel: &[u8; 4]| {
+        let pixel = pixel.map(i32::from);
+        (0..3).all(|channel| {
+            (pixel[channel] * densest[3] - densest[channel] * pixel[3]).abs() <= densest[3]
+        })
+    };
+    let shares = densest.map(|channel| narrow(f64::from(channel) / f64::from(densest[3].max(1))));
+    pixels.iter().all(has_color).then_some(shares)
 }
 
 /// A picture that moves by `length` pixels along its rows while it is seen.
@@ -140,24 +162,6 @@ impl Mask {
         }
     }
 
-    fn at(&self, x: usize, y: usize) -> f32 {
-        let inside = x < self.width && y < self.height;
-        if inside {
-            self.values[y * self.width + x]
-        } else {
-            0.0
-        }
-    }
-
-    fn drawn(width: usize, height: usize, value: impl Fn(usize, usize) -> f32) -> Self {
-        let places = (0..height).flat_map(|y| (0..width).map(move |x| (x, y)));
-        Self {
-            width,
-            height,
-            values: places.map(|(x, y)| value(x, y)).collect(),
-        }
-    }
-
     /// A Gaussian blur, a wide one on a smaller mask.
     fn blurred(&self, sigma: f64) -> Self {
         let (count, sigma) = halvings(sigma);
@@ -173,10 +177,23 @@ impl Mask {
 
     fn halved(&self) -> Self {
         let (width, height) = (self.width.div_ceil(2), self.height.div_ceil(2));
-        Self::drawn(width, height, |x, y| {
-            let (x, y) = (x * 2, y * 2);
-            (self.at(x, y) + self.at(x + 1, y) + self.at(x, y + 1) + self.at(x + 1, y + 1)) / 4.0
-        })
+        let mut values = vec![0.0; width * height];
+        let row_pairs = self.values.chunks(2 * self.width);
+        for (to, rows) in values.chunks_mut(width).zip(row_pairs) {
+            for row in rows.chunks(self.width) {
+                let (pairs, last) = row.as_chunks::<2>();
+                for (to, [left, right]) in to.iter_mut().zip(pairs) {
+                    *to = *to + left + right;
+                }
+                to[width - 1] += last.first().unwrap_or(&0.0);
+            }
+            to.iter_mut().for_each(|sum| *sum /= 4.0);
+        }
+        Self {
+            width,
+            height,
+            values,
+        }
     }
 
     /// Weighted by a bell curve along both axes.
@@ -234,16 +251,33 @@ impl Mask {
             places.collect()
         };
         let (columns, rows) = (axis(like.width), axis(like.height));
-        let before = |x: usize, y: usize| match (x.checked_sub(1), y.checked_sub(1)) {
-            (Some(x), Some(y)) => self.at(x, y),
-            _ => 0.0,
-        };
-        Self::drawn(like.width, like.height, |x, y| {
-            let ((x, right), (y, below)) = (columns[x], rows[y]);
-            let line = |y: usize| before(x, y) * (1.0 - right) + before(x + 1, y) * right;
-            line(y) * (1.0 - below) + line(y + 1) * below
-        })
+        // Each row at the full width, between two rows of zeros.
+        let mut widened = vec![0.0; like.width * (self.height + 2)];
+        let mut padded = vec![0.0; self.width + 2];
+        let inner_rows = widened.chunks_mut(like.width).skip(1);
+        for (to, row) in inner_rows.zip(self.values.chunks(self.width)) {
+            padded[1..=self.width].copy_from_slice(row);
+            for (to, &(x, right)) in to.iter_mut().zip(&columns) {
+                *to = padded[x] * (1.0 - right) + padded[x + 1] * right;
+            }
+        }
+        let mut values = Vec::with_capacity(like.values.len());
+        for (y, below) in rows {
+            let (upper, lower) = widened[y * like.width..].split_at(like.width);
+            let pairs = upper.iter().zip(lower);
+            values.extend(pairs.map(|(upper, lower)| upper * (1.0 - below) + lower * below));
+        }
+        Self { values, ..*like }
     }
+}
+
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the cast saturates"
+)]
+fn to_byte(value: f32) -> u8 {
+    (value + 0.5) as u8
 }
 
 fn grown(bounds: Bounds, across: i32, down: i32) -> Bounds {
@@ -323,6 +357,35 @@ mod tests {
         assert!(falls.is_sorted(), "{falls:?}");
         // The same on both sides.
         assert!(down(90).abs_diff(down(149)) <= 1);
+    }
+
+    #[test]
+    fn one_colour_and_several_are_blurred_as_by_the_error_function() {
+        let orange = [200, 100, 0, 200];
+        let mut mixed = orange.repeat(INK.width() * INK.height());
+        mixed[2] = 9;
+        for (pixels, is_one) in [
+            (orange.repeat(INK.width() * INK.height()), true),
+            (mixed, false),
+        ] {
+            assert_eq!(only_color(pixels.as_chunks().0).is_some(), is_one);
+            for sigma in [1.5, 9.0, 21.0] {
+                let (bounds, soft) = blurred(&(INK, pixels.clone()), sigma, WINDOW);
+                let share = |at: i32, from: i32, to: i32| {
+                    let edge =
+                        |edge: i32| libm::erf((f64::from(at - edge) + 0.5) / sigma / 2_f64.sqrt());
+                    (edge(from) - edge(to)) / 2.0
+                };
+                for x in bounds.left..bounds.right {
+                    let covered = share(x, INK.left, INK.right) * share(135, INK.top, INK.bottom);
+                    let pixel = &soft[4 * bounds.offset(x, 135).unwrap()..][..4];
+                    for (actual, full) in pixel.iter().zip(orange) {
+                        let error = f64::from(*actual) - covered * f64::from(full);
+                        assert!(error.abs() < 4.0, "sigma {sigma}, x {x}: {pixel:?}");
+                    }
+                }
+            }
+        }
     }
 
     #[test]
