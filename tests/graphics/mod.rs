@@ -9,6 +9,7 @@ mod blurs;
 mod caption_box;
 mod chromium;
 mod frosted;
+mod keyframed;
 mod masks;
 mod overflow;
 mod path_following;

@@ -14,9 +14,21 @@ impl Counter {
         self.text_with(progress, |digits| digits)
     }
 
+    /// The text of any `value`.
+    pub(crate) fn text_of(&self, value: f64) -> String {
+        self.formatted(rounded(value, self.decimals), |digits| digits)
+    }
+
     /// As [`Self::text`], with `replace` applied to the number between the affixes, before that is localized.
     pub(crate) fn text_with(&self, progress: f64, replace: impl Fn(String) -> String) -> String {
-        let value = self.value(self.easing.apply(progress).clamp(0.0, 1.0));
+        self.formatted(
+            self.value(self.easing.apply(progress).clamp(0.0, 1.0)),
+            replace,
+        )
+    }
+
+    /// `value` is in units of the last decimal place.
+    fn formatted(&self, value: i128, replace: impl Fn(String) -> String) -> String {
         let places = usize::from(self.decimals);
         let units = value.unsigned_abs();
         let one = 10_u128.pow(self.decimals.into());

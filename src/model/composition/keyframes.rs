@@ -44,18 +44,44 @@ impl<T: PartialEq + Clone + std::fmt::Debug> Part for Keyframe<T> {
     }
 }
 
+/// The indices of the keyframes around a time, which are equal outside the track.
+pub(crate) struct Between {
+    pub(crate) from: usize,
+    pub(crate) to: usize,
+    /// After easing, which may overshoot.
+    pub(crate) progress: f64,
+}
+
 impl<T: Copy> Keyframe<T> {
     /// The value of an ascending `track` at `seconds`, held outside it. `number` converts a value before it is mixed.
     pub fn interpolate(track: &[Self], seconds: f64, number: impl Fn(T) -> f64) -> Option<f64> {
+        let Between { from, to, progress } = Self::between(track, seconds)?;
+        let start = number(track[from].value);
+        if from == to {
+            return Some(start);
+        }
+        Some(start + (number(track[to].value) - start) * progress)
+    }
+
+    /// The position of `seconds` in an ascending `track`.
+    pub(crate) fn between(track: &[Self], seconds: f64) -> Option<Between> {
         // A keyframe on a frame's time applies to that frame despite rounding.
         let next = track.partition_point(|key| key.at.time.as_f64() <= seconds + 1e-9);
-        let from = track.get(next.saturating_sub(1))?;
-        let Some(to) = track.get(next).filter(|_| next > 0) else {
-            return Some(number(from.value));
+        let from = next.saturating_sub(1);
+        let start = track.get(from)?.at.time.as_f64();
+        let Some(end) = track.get(next).filter(|_| next > 0) else {
+            return Some(Between {
+                from,
+                to: from,
+                progress: 0.0,
+            });
         };
-        let (start, end) = (from.at.time.as_f64(), to.at.time.as_f64());
-        let progress = to.at.easing.apply((seconds - start) / (end - start));
-        Some(number(from.value) + (number(to.value) - number(from.value)) * progress)
+        let progress = (seconds - start) / (end.at.time.as_f64() - start);
+        Some(Between {
+            from,
+            to: next,
+            progress: end.at.easing.apply(progress),
+        })
     }
 }
 

@@ -40,7 +40,6 @@ pub use check::{
 pub use check::{validate_request, validate_speak};
 #[doc(hidden)]
 pub use contract::SpeakRequest;
-pub(crate) use contract::flex;
 pub use contract::{
     Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
     Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,
@@ -57,6 +56,7 @@ pub use contract::{
 };
 #[doc(hidden)]
 pub use contract::{OffsetRotate, Vertex};
+pub(crate) use contract::{added, flex};
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;

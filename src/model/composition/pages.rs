@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITIONS};
 
 use super::contract::fit_speed::FitSpeed;
+use super::contract::inner_keyframes::{CounterKeyframes, EffectKeyframes};
 use super::contract::spans::TextSpan;
 use super::contract::text_defaults::InheritedStyle;
 use super::contract::text_marquee::Marquee;
@@ -40,7 +41,9 @@ const COMMON: [(&Table, &str); 5] = [
 const BASES: [(&str, &str); 2] = [("box", "scene"), ("media", "video")];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 35] = [
+const OBJECTS: [(&Table, &str); 37] = [
+    (EffectKeyframes::TABLE, "animation.md#effects-and-counters"),
+    (CounterKeyframes::TABLE, "animation.md#effects-and-counters"),
     (FitSpeed::TABLE, "late-values.md#fitted-speed"),
     (Utterance::TABLE, "audio.md#speech"),
     (Extras::TABLE, "box.md#children"),

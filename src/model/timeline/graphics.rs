@@ -7,6 +7,7 @@ use shaders::catalogue::{Backdrop, Blend};
 
 use super::Timeline;
 use super::mix::sample;
+use crate::composition::added::Property;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
     Counter, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive, Rgba, Shape,
@@ -111,7 +112,9 @@ impl Timeline {
         let ElementKind::Text(text) = &element.kind else {
             return None;
         };
-        let counter = text.style.counter.as_ref()?;
+        // A keyframe that is never reached has its own warning.
+        let has_keyframes = text.visual.track(Property::CounterValue).is_some();
+        let counter = text.style.counter.as_ref().filter(|_| !has_keyframes)?;
         let (start, end, last) = self.count_span(element, counter)?;
         let shown = self.text_overrides(element, last)?.text?;
         // Validation reports a count that starts after its element.
@@ -131,6 +134,9 @@ impl Timeline {
         };
         let style = &text.style;
         let number = style.counter.as_ref().and_then(|counter| {
+            if let Some(value) = self.keyframed_count(element, at) {
+                return Some(counter.text_of(value));
+            }
             let (start, end, _) = self.count_span(element, counter)?;
             let length = if counter.stepped {
                 // The final value's share includes the last frame.
@@ -154,6 +160,7 @@ impl Timeline {
 }
 
 /// The layer that filters what is below the `layer` of an element with a backdrop filter, if that layer is a graphic.
+/// `element` has its keyframes applied.
 pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
     let (sigma, cell) = match &element.kind {
         ElementKind::Shape(shape) => (shape.backdrop_blur, shape.backdrop_pixelate),
@@ -163,7 +170,7 @@ pub(super) fn backdrop_mask(element: &Element, layer: &Layer) -> Option<Layer> {
     let graphic = layer
         .graphic
         .as_deref()
-        .filter(|_| element.has_backdrop())?;
+        .filter(|_| sigma > 0.0 || cell > 0.0)?;
     let scale = layer.transform.apply((1.0, 0.0));
     let (origin, below) = (
         layer.transform.apply((0.0, 0.0)),

@@ -39,6 +39,7 @@ impl Timeline {
             seconds: (at - element.common().time).as_f64(),
         };
         let canvas = self.canvas_at(element, Some(at));
+        let added = element.visual()?.added();
         let mut element = reflowed.into_owned();
         if let Some(look) = element.look_mut() {
             sample.look(look);
@@ -70,6 +71,9 @@ impl Timeline {
             let (width, height) = self.placement(&element)?.size;
             let radius = sample.pixels(&keys.border_radius, width.min(height))?;
             element.visual_mut()?.border_radius = Length::Px(radius.max(0.0));
+        }
+        for track in &added.tracks {
+            self.apply_track(&mut element, track, sample.seconds);
         }
         Some(Cow::Owned(element))
     }
@@ -122,24 +126,23 @@ pub(super) fn settled(element: &Element, at: MediaTime) -> Option<Visual> {
     })
 }
 
-/// Sets the keyframe times that are percentages of the element's `length`. Returns a track that this left out of order,
-/// and whose times are now clamped.
-pub(super) fn resolve_percentages(
-    element: &mut Element,
-    length: MediaTime,
-) -> Option<&'static str> {
+/// Sets the keyframe times that are percentages of the element's `length`. Returns the path of a track that this left out of
+/// order, and whose times are now clamped.
+pub(super) fn resolve_percentages(element: &mut Element, length: MediaTime) -> Option<String> {
     let mut clamped = None;
-    for (name, times) in element.common_mut().keyframes.as_mut()?.times_mut() {
+    element.visit_key_times(|path, times| {
         let mut previous = MediaTime::ZERO;
         for key in times {
             let time = key
                 .fraction
                 .map_or(key.time, |fraction| length.times(fraction));
-            clamped = clamped.or((time < previous).then_some(name));
+            if time < previous {
+                clamped.get_or_insert_with(|| path.to_owned());
+            }
             previous = previous.max(time);
             key.time = previous;
         }
-    }
+    });
     clamped
 }
 

@@ -1,5 +1,6 @@
 //! The composition seen as a function of time: which layers a frame shows. Pure.
 
+mod added_tracks;
 #[cfg(test)]
 mod animation_tests;
 mod backdrops;

@@ -203,7 +203,7 @@ impl Timeline {
             end - start
         );
         Some(Warning::of(
-            format!("{}.keyframes.{track}", element.path()),
+            format!("{}.{track}", element.path()),
             WarningCode::Clamped,
             message,
         ))

@@ -35,7 +35,7 @@ pub(super) fn below(
         opacity: own.opacity,
         ..Layer::plain(Content::Shape, own.size)
     };
-    let mut mask = backdrop_mask(element, &rectangle)?;
+    let mut mask = backdrop_mask(&*timeline.keyframed(element, at)?, &rectangle)?;
     if !scene.is_plain {
         align_wipe(&mut mask, parts.first()?.node.layers().next()?);
     }

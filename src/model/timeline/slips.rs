@@ -7,7 +7,7 @@ use super::Timeline;
 use super::motions::Moving;
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Curve, CurveName, Element, ElementKind, Keyframes, Motion, Warning, WarningCode,
+    Curve, CurveName, Element, ElementKind, KeyTime, Motion, Warning, WarningCode,
 };
 use crate::output::Holds;
 
@@ -154,8 +154,7 @@ impl Timeline {
         let shown = self
             .drawn_span(element)
             .map_or(length, |(_, drawn)| length.max(drawn - start));
-        let mut tracks = element.common().keyframes.clone();
-        for (name, keys) in tracks.iter_mut().flat_map(Keyframes::times_mut) {
+        let check = |track: &str, keys: Vec<&mut KeyTime>| {
             let missed = keys.iter().enumerate().find(|(index, key)| {
                 let is_jump = key.easing == Curve::Named(CurveName::Hold);
                 let approach = if is_jump {
@@ -168,8 +167,11 @@ impl Timeline {
             });
             warnings.extend(missed.map(|(_, key)| {
                 let message = format!("a keyframe is at {}, but the element lasts {length}; times are seconds from the element's start", key.time);
-                warning(&format!("keyframes.{name}"), message)
+                warning(track, message)
             }));
+        };
+        if element.common().keyframes.is_some() {
+            element.clone().visit_key_times(check);
         }
         if let ElementKind::Shape(shape) = &element.kind
             && let Some([first, .., last]) = shape.trim_keyframes.as_deref()

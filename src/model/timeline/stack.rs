@@ -151,11 +151,12 @@ impl Timeline {
         }
         let own = |layer| Placed::of(layer, Some(element.index));
         let Some(scene) = element.scene().filter(|scene| scene.is_plain) else {
+            let mask = element.has_backdrop().then(|| {
+                let layer = self.viewed_layer(element, at, view)?;
+                super::graphics::backdrop_mask(&*self.keyframed(element, at)?, &layer)
+            });
             let layer = self.layer(element, at, view);
-            let mask = layer
-                .as_ref()
-                .and_then(|layer| super::graphics::backdrop_mask(element, layer));
-            return mask.into_iter().chain(layer).map(own).collect();
+            return mask.flatten().into_iter().chain(layer).map(own).collect();
         };
         let background = (scene.background_color.a > 0).then(|| {
             view.of_background(filled(

@@ -136,15 +136,15 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
 /// The paths of the keyframe tracks that start after the element's own `duration`, which validation reports.
 fn late_tracks(element: &Element) -> Vec<String> {
     let common = element.common();
-    let Some((mut tracks, duration)) = common.keyframes.clone().zip(common.duration) else {
-        return Vec::new();
-    };
-    let late = tracks
-        .times_mut()
-        .into_iter()
-        .filter(|(_, keys)| keys.first().is_some_and(|first| first.time >= duration));
-    late.map(|(name, _)| format!("{}.keyframes.{name}", element.path()))
-        .collect()
+    let mut late = Vec::new();
+    if let Some(duration) = common.duration.filter(|_| common.keyframes.is_some()) {
+        element.clone().visit_key_times(|track, keys| {
+            if keys.first().is_some_and(|first| first.time >= duration) {
+                late.push(format!("{}.{track}", element.path()));
+            }
+        });
+    }
+    late
 }
 
 /// Whether a box's size is known, and whether the source is sure to fill it opaquely.

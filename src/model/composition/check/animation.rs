@@ -18,6 +18,9 @@ pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report:
         );
         keyframed_fields(fields, &member(&path, "keyframes"), report);
         let is_text = matches!(element, ElementGiven::Text(_));
+        if is_text && fields["counter"].is_object() {
+            counter_course(&fields["counter"], &member(&path, "counter"), report);
+        }
         let Some(visual) = element.visual_mut() else {
             continue;
         };
@@ -56,6 +59,32 @@ pub(super) fn check(composition: &mut CompositionGiven, request: &Value, report:
                     ),
                 );
             }
+        }
+    }
+}
+
+/// A counter has either keyframes, or one count to `to_value`.
+fn counter_course(counter: &Value, path: &str, report: &mut Report<'_>) {
+    if counter["keyframes"]["value"].is_null() {
+        if counter["to_value"].is_null() {
+            let message = "counter requires the field to_value, or keyframes of value";
+            report.violation(&member(path, "to_value"), ViolationCode::Required, message);
+        }
+        return;
+    }
+    // Generated clients send the schema's defaults.
+    let fields = [
+        ("from_value", counter["from_value"] == 0.0),
+        ("to_value", false),
+        ("easing", counter["easing"] == "linear"),
+        ("start_time", counter["start_time"] == 0.0),
+        ("length", false),
+        ("stepped", counter["stepped"] == false),
+    ];
+    for (field, is_default) in fields {
+        if !is_default && !counter[field].is_null() {
+            let message = format!("{field} cannot be combined with keyframes; remove it");
+            report.violation(&member(path, field), ViolationCode::Conflict, message);
         }
     }
 }

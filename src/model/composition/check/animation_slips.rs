@@ -4,14 +4,26 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::composition::fields::report::Report;
+use crate::composition::added::Property;
+use crate::composition::fields::report::{Report, element_at};
 use crate::composition::{Element, ElementKind, Keyframe, Rgba, WarningCode};
 
 /// `fields` is the element as it was sent.
 pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut Report<'_>) {
     let tracks = fields["keyframes"].as_object().into_iter().flatten();
     let starts = tracks.map(|(name, track)| (format!("keyframes.{name}"), &track[0]["time"]));
-    for (field, start) in starts.chain([(
+    let added = element
+        .visual()
+        .into_iter()
+        .flat_map(|visual| &visual.added().tracks);
+    let inner = added
+        .map(|track| track.property.path())
+        .filter(|field| !field.starts_with("keyframes."));
+    let inner = inner.map(|field| {
+        let start = &element_at(fields, &field)[0]["time"];
+        (field, start)
+    });
+    for (field, start) in starts.chain(inner).chain([(
         "counter.start_time".to_owned(),
         &fields["counter"]["start_time"],
     )]) {
@@ -41,6 +53,20 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
         );
         report.warning(
             &format!("{path}.counter.{field}"),
+            WarningCode::ValueRounded,
+            message,
+        );
+    }
+    let stops = counter["keyframes"]["value"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    let mut stops = stops.filter_map(|key| key["value"].as_f64());
+    if let Some(value) = stops.find(|value| value.fract() != 0.0 && counter["decimals"].is_null()) {
+        let message =
+            format!("a keyframe has {value}, but is shown rounded to an integer; set decimals");
+        report.warning(
+            &format!("{path}.counter.keyframes.value"),
             WarningCode::ValueRounded,
             message,
         );
@@ -79,7 +105,8 @@ pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut 
     }
 }
 
-/// The element with each optional colour that has keyframes set to its first value.
+/// The element with each optional colour that has keyframes set to its first value, and each length of a shadow that
+/// has keyframes to one that is not 0.
 pub(super) fn with_keyframed_colors(element: &Element) -> Cow<'_, Element> {
     let Some(keys) = &element.common().keyframes else {
         return Cow::Borrowed(element);
@@ -96,6 +123,15 @@ pub(super) fn with_keyframed_colors(element: &Element) -> Cow<'_, Element> {
     if let Some(visual) = element.visual_mut() {
         set(&mut visual.border_color, &keys.border_color);
         set(&mut visual.shadow_color, &keys.shadow_color);
+        let nonzero = |property| {
+            let mut values = visual.track(property)?.iter().map(|key| key.value);
+            values.find(|value| value.pixels(1.0) != 0.0)
+        };
+        let [blur, x, y] =
+            [Property::ShadowBlur, Property::ShadowX, Property::ShadowY].map(nonzero);
+        visual.shadow_blur = blur.unwrap_or(visual.shadow_blur);
+        visual.shadow_x = x.unwrap_or(visual.shadow_x);
+        visual.shadow_y = y.unwrap_or(visual.shadow_y);
     }
     match &mut element.kind {
         ElementKind::Text(text) => {

@@ -53,7 +53,13 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
         );
         for list in ["effects", "motion"] {
             for (index, entry) in fields[list].as_array().into_iter().flatten().enumerate() {
-                fractions(entry, &item(&member(&path, list), index), report);
+                let path = item(&member(&path, list), index);
+                fractions(entry, &path, report);
+                fractions(
+                    &peaks(&entry["keyframes"]),
+                    &member(&path, "keyframes"),
+                    report,
+                );
             }
         }
         super::offset_path::warn(element, fields, report);

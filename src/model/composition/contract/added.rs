@@ -2,21 +2,95 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Visual;
+use super::{Element, KeyTime, Keyframes, Visual};
+use crate::composition::{Keyframe, Length};
+
+/// The largest sigma of `filter_blur` and `backdrop_blur`.
+pub(crate) const MAX_BLUR: f64 = 500.0;
 
 /// The default is an element without such fields.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Added {
     /// The sigma of `filter_blur`, in units of the box.
     pub(crate) filter_blur: f64,
+    /// An element with any also has `keyframes`, which may be empty.
+    pub(crate) tracks: Vec<Track>,
 }
 
-static NOTHING_ADDED: Added = Added { filter_blur: 0.0 };
+/// Keyframes that [`Keyframes`] has no member for.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Track {
+    pub(crate) property: Property,
+    /// A plain number counts as pixels.
+    pub(crate) keys: Vec<Keyframe<Length>>,
+}
+
+/// What a [`Track`] animates.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Property {
+    FilterBlur,
+    BackdropBlur,
+    ShadowBlur,
+    ShadowX,
+    ShadowY,
+    /// Of the effect with this index.
+    Intensity(usize),
+    CounterValue,
+}
+
+impl Property {
+    /// The path of its keyframes within the element.
+    pub(crate) fn path(self) -> String {
+        match self {
+            Self::FilterBlur => "keyframes.filter_blur".to_owned(),
+            Self::BackdropBlur => "keyframes.backdrop_blur".to_owned(),
+            Self::ShadowBlur => "keyframes.shadow_blur".to_owned(),
+            Self::ShadowX => "keyframes.shadow_x".to_owned(),
+            Self::ShadowY => "keyframes.shadow_y".to_owned(),
+            Self::Intensity(effect) => format!("effects[{effect}].keyframes.intensity"),
+            Self::CounterValue => "counter.keyframes.value".to_owned(),
+        }
+    }
+}
+
+static NOTHING_ADDED: Added = Added {
+    filter_blur: 0.0,
+    tracks: Vec::new(),
+};
 
 impl Visual {
     pub(crate) fn added(&self) -> &Added {
         self.item
             .as_ref()
             .map_or(&NOTHING_ADDED, |item| &item.added)
+    }
+
+    /// `None`: it has no `extra` field.
+    pub(crate) fn added_mut(&mut self) -> Option<&mut Added> {
+        Some(&mut self.item.as_mut()?.added)
+    }
+
+    pub(crate) fn track(&self, property: Property) -> Option<&[Keyframe<Length>]> {
+        let mut tracks = self.added().tracks.iter();
+        Some(&tracks.find(|track| track.property == property)?.keys)
+    }
+}
+
+impl Element {
+    /// Visits the times of each of its tracks, with the track's path within the element.
+    pub(crate) fn visit_key_times(&mut self, mut visit: impl FnMut(&str, Vec<&mut KeyTime>)) {
+        let own = self
+            .common_mut()
+            .keyframes
+            .iter_mut()
+            .flat_map(Keyframes::times_mut);
+        for (name, times) in own.filter(|(_, times)| !times.is_empty()) {
+            visit(&format!("keyframes.{name}"), times);
+        }
+        let added = self.visual_mut().and_then(Visual::added_mut);
+        for track in added.into_iter().flat_map(|added| &mut added.tracks) {
+            let times = track.keys.iter_mut().map(|key| &mut key.at);
+            visit(&track.property.path(), times.collect());
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! Keyframes, custom animations and groups.
 
+use super::shape::BLUR;
 use super::{Motion, SPEED};
 use crate::composition::fields::adapters::Array;
 use crate::composition::fields::animated::{Curves, FocusPoint, ascending, track};
@@ -223,6 +224,17 @@ object! {
         zoom: Vec<Keyframe<f64>>, optional = track("zoom_keyframe", ZOOM);
         /// Keyframes of `offset_distance`.
         offset_distance: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
+    } extra {
+        /// Keyframes of `filter_blur`.
+        filter_blur: Vec<Keyframe<f64>>, optional = track("blur_keyframe", BLUR);
+        /// Keyframes of `backdrop_blur`.
+        backdrop_blur: Vec<Keyframe<f64>>, optional = track("blur_keyframe", BLUR);
+        /// Keyframes of `shadow_blur`.
+        shadow_blur: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
+        /// Keyframes of `shadow_x`.
+        shadow_x: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
+        /// Keyframes of `shadow_y`.
+        shadow_y: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
     }
 
     /// Reusable animations, which a motion names in `custom`.

@@ -356,7 +356,7 @@ impl Element {
     pub(crate) fn has_backdrop(&self) -> bool {
         match &self.kind {
             ElementKind::Shape(shape) => shape.has_backdrop(),
-            ElementKind::Scene(scene) => scene.backdrop_blur > 0.0,
+            ElementKind::Scene(scene) => scene.has_backdrop(),
             _ => false,
         }
     }
@@ -475,7 +475,7 @@ impl ElementGiven {
         self.common().path.as_deref().unwrap_or_default()
     }
 
-    pub(super) fn common_mut(&mut self) -> &mut CommonGiven {
+    pub(crate) fn common_mut(&mut self) -> &mut CommonGiven {
         match self {
             Self::Video(video) => &mut video.common,
             Self::Image(image) => &mut image.common,

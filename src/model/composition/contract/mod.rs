@@ -11,6 +11,7 @@ mod element;
 mod element_list;
 pub(super) mod fit_speed;
 pub(crate) mod flex;
+pub(crate) mod inner_keyframes;
 mod media;
 mod names;
 mod picture;
@@ -44,6 +45,7 @@ pub use names::{
     RateControl, Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign,
     WordStyle,
 };
+pub(super) use picture::PictureLookGiven;
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub use requests::{ImportRequest, ProbeRequest, TranscribeRequest, UploadRequest, WebhookRequest};

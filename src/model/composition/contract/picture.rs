@@ -2,6 +2,7 @@
 
 use shaders::catalogue;
 
+use super::inner_keyframes::EffectKeyframes;
 use crate::composition::fields::adapters::Computed;
 use crate::composition::fields::focus::{IsFace, PointOrFace};
 use crate::composition::fields::names::Choice;
@@ -84,6 +85,9 @@ object! {
         intensity: f64, or "100" = Percent::FROM_ZERO;
         /// Colour range that `chroma_key` makes transparent. The defaults match a green screen.
         chroma_settings: ChromaSettings, or "{}" = Nested::<ChromaSettings>::NEW;
+    } extra {
+        /// Animates `intensity`.
+        keyframes: EffectKeyframes, optional = Nested::<EffectKeyframes>::NEW;
     }
 
     /// The HSL colour range that `chroma_key` makes transparent.

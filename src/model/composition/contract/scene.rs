@@ -1,5 +1,6 @@
 //! The scene element. Its elements follow it in the composition's flat list.
 
+use super::added::Property;
 use super::composition::TRANSITIONS;
 use super::element_list::Children;
 use super::flex::{FlexContainer, FlexContainerGiven};
@@ -44,6 +45,12 @@ object! {
         ];
         /// What its texts inherit.
         text_style: super::text_defaults::InheritedStyle;
+    }
+}
+
+impl SceneElement {
+    pub(crate) fn has_backdrop(&self) -> bool {
+        self.backdrop_blur > 0.0 || self.visual.track(Property::BackdropBlur).is_some()
     }
 }
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::added::{MAX_BLUR, Property};
 use super::{Common, Point, Visual};
 use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::{Curves, ascending};
@@ -19,7 +20,7 @@ use crate::composition::{Curve, Length, PathData, Rgba};
 
 pub(super) const BLUR: Viewport<Number> = Viewport(Number {
     min: 0.0,
-    max: 500.0,
+    max: MAX_BLUR,
     above: false,
 });
 
@@ -222,7 +223,9 @@ object! {
 
 impl Shape {
     pub(crate) fn has_backdrop(&self) -> bool {
-        self.backdrop_blur > 0.0 || self.backdrop_pixelate > 0.0
+        self.backdrop_blur > 0.0
+            || self.backdrop_pixelate > 0.0
+            || self.visual.track(Property::BackdropBlur).is_some()
     }
 
     /// Whether its outline is computed for the size of its box, so that strokes are in pixels.

@@ -1,6 +1,7 @@
 //! Counters, word styles and the layout options of a text.
 
-use crate::composition::fields::adapters::{Computed, Synonym};
+use super::inner_keyframes::CounterKeyframes;
+use crate::composition::fields::adapters::{Computed, Replaceable, Synonym};
 use crate::composition::fields::animated::Curves;
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -10,7 +11,7 @@ use crate::composition::fields::spelled::{COLOR, NAME};
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Rgba};
 
-const VALUE: Number = Number {
+pub(super) const VALUE: Number = Number {
     min: -1e15,
     max: 1e15,
     above: false,
@@ -101,8 +102,8 @@ object! {
     Counter / CounterGiven = "counter" {
         /// Initial value, within ±10¹⁵.
         from_value: f64, or "0" = VALUE;
-        /// Final value, within ±10¹⁵.
-        to_value: f64, required = VALUE;
+        /// Final value, within ±10¹⁵. Required without `keyframes`.
+        to_value: f64, implied = Replaceable(VALUE, || Some(0.0));
         /// Decimal places, 0 to 10. Halves are rounded away from zero.
         decimals: u8, or "0" = Integer { min: 0, max: 10 };
         /// Text before the number, up to 255 characters. A minus sign precedes a currency symbol: `-$50`.
@@ -128,6 +129,9 @@ object! {
         localized: bool, or "false" = Bool;
         /// The composition's `locale`, if the counter is `localized`.
         locale: String, optional = Computed::<String>(None);
+    } extra {
+        /// Animates the value through several stops, instead of from `from_value` to `to_value`.
+        keyframes: CounterKeyframes, optional = Nested::<CounterKeyframes>::NEW;
     }
 
     /// A word with its own style.

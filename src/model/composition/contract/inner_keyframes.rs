@@ -1,0 +1,22 @@
+//! The keyframes of an effect and of a counter.
+#![expect(unreachable_pub, reason = "`object!` declares public types")]
+
+use super::text_options::VALUE;
+use crate::composition::Keyframe;
+use crate::composition::fields::animated::track;
+use crate::composition::fields::numbers::Percent;
+use crate::composition::fields::object::object;
+
+object! {
+    /// The animated fields of an effect.
+    EffectKeyframes / EffectKeyframesGiven = "effect_keyframes" {
+        /// Keyframes of `intensity`, with times from the element's start.
+        intensity: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
+    }
+
+    /// The values that a counter passes through.
+    CounterKeyframes / CounterKeyframesGiven = "counter_keyframes" {
+        /// Keyframes of the value, within ±10¹⁵, with times from the element's start.
+        value: Vec<Keyframe<f64>>, optional = track("value_keyframe", VALUE);
+    }
+}
