@@ -9,7 +9,7 @@ use super::chromium::screenshot;
 use super::{canvas, frame, on_all_backends, with};
 
 /// The centre of what is bright on the canvas.
-fn centroid(level: impl Fn(u32, u32) -> u8) -> (f64, f64) {
+pub(super) fn centroid(level: impl Fn(u32, u32) -> u8) -> (f64, f64) {
     let moment = |factor: fn(u32, u32) -> u32| -> f64 {
         let pixels = (0..100).flat_map(|y| (0..200).map(move |x| (x, y)));
         pixels

@@ -10,6 +10,7 @@ use super::fields::MAX_QUOTED;
 use super::mapping::UnfilledFields;
 use super::origins::{Origin, Origins};
 use super::scope::MAX_REPEAT_LEVELS;
+use crate::composition::added::AimedField;
 use crate::composition::{Warning, WarningCode, clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy and the length of the ID as written,
@@ -420,7 +421,29 @@ impl Links {
                 self.explain(&path, field, &id);
             }
         }
+        for field in AimedField::ALL.map(AimedField::name) {
+            self.relink_target(&path, field, object.get_mut(field));
+            let track = object
+                .get_mut("keyframes")
+                .and_then(|keys| keys.get_mut(field)?.as_array_mut());
+            for (index, key) in track.into_iter().flatten().enumerate() {
+                let owner = item(&member(&member(&path, "keyframes"), field), index);
+                self.relink_target(&owner, "value", key.get_mut("value"));
+            }
+        }
         self.relink_lists(object);
+    }
+
+    /// Updates `value`, the `field` of the object at `path`, if it is a point on another element.
+    fn relink_target(&mut self, path: &str, field: &str, value: Option<&mut Value>) {
+        let Some(id) = value.and_then(|value| value.get_mut("of")) else {
+            return;
+        };
+        let path = member(path, field);
+        self.check_copies(&path, "of", Some(id));
+        if let Some(id) = self.point(Some(id), false) {
+            self.explain(&path, "of", &id);
+        }
     }
 
     /// Updates transitions, groups and `duck`, and removes those that have lost their elements.

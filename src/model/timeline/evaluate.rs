@@ -14,6 +14,7 @@ use super::looks;
 use super::motions::{self, Moving};
 use super::nesting::View;
 use super::offset_path;
+use super::poses;
 use super::presets;
 use super::text_units;
 use super::{Source, Timeline};
@@ -47,7 +48,8 @@ impl Timeline {
         view: View,
     ) -> Option<Layer> {
         let mut animated = self.animated(element, at)?;
-        if let Some(focus) = self.face_focus(element, view.footage_time.unwrap_or(at)) {
+        let face = self.face_focus(element, view.footage_time.unwrap_or(at));
+        if let Some(focus) = face.or_else(|| self.aimed_focus(element, at)) {
             animated.to_mut().look_mut()?.focus = Some(focus);
         }
         let element = &*animated;
@@ -77,23 +79,12 @@ impl Timeline {
         let mut splits = Vec::new();
         let resting = placement.within(&group.rest);
         if !visual.motion.is_empty() {
-            let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, size.0, size.1]);
+            let extent = self.with_overflow(element, at, drawn);
             let moving = Moving {
-                identity: looks::identity(element),
-                width: right - left,
-                height: bottom - top,
-                motions: &visual.motion,
-                animations: &self.composition.custom_animations,
-                span: self.span(element)?,
-                output_end: self.cut_end(element),
                 focus: element
                     .look()
                     .and_then(|look| focus_in_box(look, area, size)),
-                centres_focus: element.follows_face(),
-                canvas,
-                bounds: resting
-                    .within(&viewport.offset)
-                    .bounds(canvas, self.with_overflow(element, at, drawn)),
+                ..self.moving(element, visual, placement, &group.rest, viewport, extent)?
             };
             let at = self.nearest_moment(element, at)?;
             pose = moving.pose(at)?;
@@ -115,11 +106,7 @@ impl Timeline {
         if opacity <= 0.0 {
             return None;
         }
-        if !is_picture {
-            // It has nothing that could move within its box.
-            let zoom = std::mem::replace(&mut pose.zoom, 1.0);
-            pose.scale = (pose.scale.0 * zoom, pose.scale.1 * zoom);
-        }
+        pose = poses::zoom_as_scale(element, pose);
         if let Some(wipe) = pose.wipe {
             decoration.get_or_insert(Decoration::NONE).wipe = Some(wipe);
         }
@@ -137,7 +124,11 @@ impl Timeline {
         let transform = transform.then(&group.transform);
         let is_at_rest = is_at_rest && group.transform == group.rest;
         let shown = (area.width.min(size.0), area.height.min(size.1));
-        let settled = keyframes::settled(element, at);
+        let mut settled = keyframes::settled(element, at);
+        if let Some(settled) = settled.as_mut().filter(|_| !element.aims().is_empty()) {
+            // One resting place for all frames, so that they share a raster.
+            self.aim(element, settled, self.span(element)?.1);
+        }
         let settled =
             offset_path::settled(self, element, settled.as_ref().unwrap_or(visual)).or(settled);
         let rest = match &settled {

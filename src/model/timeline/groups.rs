@@ -80,6 +80,16 @@ impl Inherited {
 impl Timeline {
     /// `None`: a group's motion hides the element.
     pub(super) fn inherited(&self, element: &Element, at: MediaTime) -> Option<Inherited> {
+        self.inherited_or(element, at, None)
+    }
+
+    /// The same, where a group that its motion hides has the pose `hidden`.
+    pub(super) fn inherited_or(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        hidden: Option<Pose>,
+    ) -> Option<Inherited> {
         let (groups, canvas) = (&self.composition.groups, self.canvas_of(element));
         let own = element
             .common()
@@ -111,7 +121,7 @@ impl Timeline {
                     height: boxes[3] - boxes[1],
                     identity: group.id.clone(),
                 };
-                let pose = moving.pose(at)?;
+                let pose = moving.pose(at).or(hidden)?;
                 Some(Inherited {
                     transform: inner.transform.then(&member.transform).then(&layout::about(
                         member.pivot,

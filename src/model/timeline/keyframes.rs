@@ -39,7 +39,7 @@ impl Timeline {
             seconds: (at - element.common().time).as_f64(),
         };
         let canvas = self.canvas_at(element, Some(at));
-        let added = element.visual()?.added();
+        let original = element;
         let mut element = reflowed.into_owned();
         if let Some(look) = element.look_mut() {
             sample.look(look);
@@ -67,12 +67,13 @@ impl Timeline {
                 .unwrap_or(scene.background_color);
         }
         sample.visual(element.visual_mut()?, canvas);
+        self.aim(original, element.visual_mut()?, at);
         if keys.border_radius.is_some() {
             let (width, height) = self.placement(&element)?.size;
             let radius = sample.pixels(&keys.border_radius, width.min(height))?;
             element.visual_mut()?.border_radius = Length::Px(radius.max(0.0));
         }
-        for track in &added.tracks {
+        for track in &original.visual()?.added().tracks {
             self.apply_track(&mut element, track, sample.seconds);
         }
         Some(Cow::Owned(element))

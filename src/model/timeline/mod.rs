@@ -2,6 +2,9 @@
 
 mod added_tracks;
 #[cfg(test)]
+mod aim_tests;
+mod aims;
+#[cfg(test)]
 mod animation_tests;
 mod backdrops;
 mod boxes;
@@ -45,6 +48,7 @@ mod outline_tests;
 mod paging;
 pub(crate) mod placeholder;
 mod planned;
+mod poses;
 mod presets;
 mod qr;
 mod ramp;

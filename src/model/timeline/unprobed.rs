@@ -95,10 +95,14 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     for tree in composition.flex_trees() {
         known[tree[0]].bounds = tree.iter().all(|index| known[*index].bounds);
     }
+    // A target's pose may depend on any source.
+    for element in visible().filter(|element| !element.aims().is_empty()) {
+        known[element.index].bounds = false;
+    }
     // A follower's position depends on the timing of its shape.
     for element in visible() {
         if let Some(shape) = element.offset_path().and_then(|id| composition.element(id)) {
-            known[element.index].bounds &= known[shape.index].time;
+            known[element.index].bounds &= known[shape.index].time && shape.aims().is_empty();
         }
     }
     for element in visible() {

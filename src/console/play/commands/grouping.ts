@@ -115,7 +115,11 @@ export function group(context: Context): Edit {
   if (!first || members.length < chosen.length || members.some(({ box }) => box.in_flow !== first.box.in_flow))
     throw new Error("Only elements of the same box or scene can be grouped.");
   const ties = referencesOf(composition).filter(({ field }) => AMONG_SIBLINGS.includes(String(field[0])));
+  // A target may be inside the new box, but its follower may not.
+  const aims = referencesOf(composition).filter(({ field }) => ["x", "y", "keyframes"].includes(String(field[0])));
   for (const { box, element } of members) {
+    if (aims.some(({ owner }) => owner === box.path))
+      throw new Error(`“${labelOf(element)}” cannot be grouped, because it aims at another element.`);
     const isTied = ties.some(({ owner, value }) => value === element.id || (owner === box.path && !element.elements));
     if (isTied || element.type === "scene")
       throw new Error(

@@ -228,7 +228,7 @@ export function split(context: Context, roles: MotionRoles): Edit {
       value === id && (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
   );
   const obstacle = isNeededWhole
-    ? "a phrase, a mask, a waveform or a duration needs all of it"
+    ? "a phrase, a mask, a waveform, a duration or a position needs all of it"
     : obstacleToSplit(element, elements.get(parentOf(first)));
   if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
 

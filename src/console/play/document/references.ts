@@ -18,6 +18,7 @@ export const REFERRING_FIELDS = [
   "time.with",
   "duration.of",
   "duration.until",
+  ...["x", "y", "focus"].flatMap((field) => [`${field}.of`, `keyframes.${field}.*.value.of`]),
   "transitions.*.from_id",
   "transitions.*.to_id",
   "groups.*.member_ids.*",

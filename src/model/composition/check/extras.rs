@@ -4,13 +4,15 @@ use std::convert::identity;
 
 use serde_json::json;
 
-use crate::composition::contract::added::{Added, Property, Track};
+use crate::composition::contract::added::{Added, Aim, AimedField, Property, Track};
+use crate::composition::contract::target::{CENTRE, MIDDLE, Target};
 use crate::composition::contract::{CompositionGiven, ElementGiven, PictureLookGiven};
 use crate::composition::fields::nested::Items;
-use crate::composition::fields::object::{Object, read};
+use crate::composition::fields::object::{Object, Part as _, read};
 use crate::composition::fields::report::Report;
 use crate::composition::flex::{Extras, Position};
-use crate::composition::{Keyframe, Keyframes, Length, Limits};
+use crate::composition::time::MediaTime;
+use crate::composition::{Curve, CurveName, KeyTime, Keyframe, Keyframes, Length, Limits};
 
 /// An element without such fields stays as it is.
 pub(super) fn collect(composition: &mut CompositionGiven) {
@@ -68,7 +70,54 @@ fn added_to(element: &mut ElementGiven) -> Added {
             .and_then(|visual| visual.filter_blur)
             .unwrap_or(0.0),
         tracks,
+        aims: aims_of(element).unwrap_or_default(),
     }
+}
+
+/// Also makes a target in a field that field's only keyframe, unless keyframes replace the field.
+fn aims_of(element: &mut ElementGiven) -> Option<Vec<Aim>> {
+    let visual = element.visual()?;
+    let focus = look_of(element).and_then(|look| look.focus_target.clone());
+    let in_fields = [visual.x_target.clone(), visual.y_target.clone(), focus];
+    let keys = &mut element.common_mut().keyframes;
+    if keys.is_none() && in_fields.iter().any(Option::is_some) {
+        *keys = defaults::<Keyframes>();
+    }
+    let keys = keys.as_mut()?;
+    let mut aims = Vec::new();
+    for (field, in_field) in AimedField::ALL.into_iter().zip(in_fields) {
+        let in_track = match field {
+            AimedField::X => keys.x_targets.take(),
+            AimedField::Y => keys.y_targets.take(),
+            AimedField::Focus => keys.focus_targets.take(),
+        };
+        let is_keyframe = in_track.is_some();
+        for (key, target) in in_track.or(in_field).into_iter().flatten() {
+            match field {
+                _ if is_keyframe => {}
+                AimedField::X => keys.x = Some(constant(MIDDLE)),
+                AimedField::Y => keys.y = Some(constant(MIDDLE)),
+                AimedField::Focus => keys.focus = Some(constant(CENTRE)),
+            }
+            let target = Target::build(target)?;
+            aims.push(Aim {
+                field,
+                key,
+                is_keyframe,
+                target,
+            });
+        }
+    }
+    Some(aims)
+}
+
+fn constant<T>(value: T) -> Items<Keyframe<T>> {
+    let at = KeyTime {
+        time: MediaTime::ZERO,
+        easing: Curve::Named(CurveName::Linear),
+        fraction: None,
+    };
+    vec![(0, Keyframe { at, value })]
 }
 
 fn look_of(element: &ElementGiven) -> Option<&PictureLookGiven> {

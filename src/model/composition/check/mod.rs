@@ -3,6 +3,7 @@
 //! Three steps: each field against its description, then the rules between fields, then the whole, which
 //! nothing wrong reaches.
 
+mod aims;
 mod animation;
 mod animation_slips;
 mod changing_text;

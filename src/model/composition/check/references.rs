@@ -47,6 +47,7 @@ pub(super) fn check(
         super::speech::check(element, references.report);
         references.duck(element, &path);
         references.offset_path(element, &path);
+        references.aims(element, &path);
         references.motions(
             element.visual().map_or(&[], |visual| &visual.motion),
             &format!("{path}.motion"),
@@ -67,6 +68,13 @@ pub(super) fn check(
             "relative times form a cycle; give one of them in seconds"
         };
         references.conflict(&time.path(composition), message);
+    }
+    let has_aims = composition
+        .elements
+        .iter()
+        .any(|element| !element.aims().is_empty());
+    if has_aims && references.report.violations.is_empty() {
+        super::aims::check_chains(composition, references.report);
     }
     references.groups();
     references.animation_names();
@@ -265,6 +273,24 @@ impl<'a> References<'a, '_> {
             && let Some(reason) = super::offset_path::unsuitable(element, target)
         {
             self.conflict(&path, format!("cannot follow {id:?}: {reason}"));
+        }
+    }
+
+    fn aims(&mut self, element: &Element, path: &str) {
+        for aim in element.aims() {
+            let id = &aim.target.of;
+            let path = format!("{path}.{}", aim.path());
+            if self.composition.groups.iter().any(|group| group.id == *id) {
+                self.conflict(
+                    &path,
+                    format!("cannot aim at {id:?}: it is a group; aim at one of its members"),
+                );
+            } else if let Some(target) = self.find(id, &path)
+                && let Some(reason) =
+                    super::aims::unsuitable(self.composition, element, aim, target)
+            {
+                self.conflict(&path, format!("cannot aim at {id:?}: {reason}"));
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::target::Target;
 use super::{Element, KeyTime, Keyframes, Visual};
 use crate::composition::{Keyframe, Length};
 
@@ -15,6 +16,58 @@ pub(crate) struct Added {
     pub(crate) filter_blur: f64,
     /// An element with any also has `keyframes`, which may be empty.
     pub(crate) tracks: Vec<Track>,
+    /// Ascending by field and keyframe.
+    pub(crate) aims: Vec<Aim>,
+}
+
+/// A keyframe whose value is a point on another element. A target in the field itself becomes the field's only keyframe.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Aim {
+    pub(crate) field: AimedField,
+    /// The keyframe's index.
+    pub(crate) key: usize,
+    /// Whether the request has it in `keyframes`.
+    pub(crate) is_keyframe: bool,
+    pub(crate) target: Target,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum AimedField {
+    X,
+    Y,
+    Focus,
+}
+
+impl AimedField {
+    pub(crate) const ALL: [Self; 3] = [Self::X, Self::Y, Self::Focus];
+
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::X => "x",
+            Self::Y => "y",
+            Self::Focus => "focus",
+        }
+    }
+
+    /// The scene in whose content the target's point is measured. `None`: the canvas.
+    pub(crate) fn container(self, follower: &Element) -> Option<usize> {
+        match self {
+            Self::X | Self::Y => follower.common().parent,
+            Self::Focus => Some(follower.index),
+        }
+    }
+}
+
+impl Aim {
+    /// The path of its `of` within the element.
+    pub(crate) fn path(&self) -> String {
+        let field = self.field.name();
+        if self.is_keyframe {
+            format!("keyframes.{field}[{}].value.of", self.key)
+        } else {
+            format!("{field}.of")
+        }
+    }
 }
 
 /// Keyframes that [`Keyframes`] has no member for.
@@ -56,6 +109,7 @@ impl Property {
 static NOTHING_ADDED: Added = Added {
     filter_blur: 0.0,
     tracks: Vec::new(),
+    aims: Vec::new(),
 };
 
 impl Visual {
@@ -77,6 +131,10 @@ impl Visual {
 }
 
 impl Element {
+    pub(crate) fn aims(&self) -> &[Aim] {
+        self.visual().map_or(&[], |visual| &visual.added().aims)
+    }
+
     /// Visits the times of each of its tracks, with the track's path within the element.
     pub(crate) fn visit_key_times(&mut self, mut visit: impl FnMut(&str, Vec<&mut KeyTime>)) {
         let own = self

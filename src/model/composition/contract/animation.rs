@@ -1,6 +1,7 @@
 //! Keyframes, custom animations and groups.
 
 use super::shape::BLUR;
+use super::target::{CENTRE, MIDDLE, OrTarget, Target, Targets};
 use super::{Motion, SPEED};
 use crate::composition::fields::adapters::Array;
 use crate::composition::fields::animated::{Curves, FocusPoint, ascending, track};
@@ -143,9 +144,9 @@ object! {
     /// The animated fields of an element.
     Keyframes / KeyframesGiven = "keyframes" {
         /// Keyframes of `x`.
-        x: Vec<Keyframe<Length>>, optional = track("position_keyframe", POSITION);
+        x: Vec<Keyframe<Length>>, optional = track("position_keyframe", OrTarget(POSITION, MIDDLE));
         /// Keyframes of `y`.
-        y: Vec<Keyframe<Length>>, optional = track("position_keyframe", POSITION);
+        y: Vec<Keyframe<Length>>, optional = track("position_keyframe", OrTarget(POSITION, MIDDLE));
         /// Keyframes of `width`.
         width: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
         /// Keyframes of `height`.
@@ -219,7 +220,7 @@ object! {
         /// Keyframes of `speed`.
         speed: Vec<Keyframe<f64>>, optional = track("speed_keyframe", SPEED);
         /// Keyframes of `focus`.
-        focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", FocusPoint);
+        focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", OrTarget(FocusPoint, CENTRE));
         /// Keyframes of `zoom`.
         zoom: Vec<Keyframe<f64>>, optional = track("zoom_keyframe", ZOOM);
         /// Keyframes of `offset_distance`.
@@ -235,6 +236,12 @@ object! {
         shadow_x: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
         /// Keyframes of `shadow_y`.
         shadow_y: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
+        /// The targets among the keyframes of `x`.
+        x_targets ["x"]: Vec<Target>, optional = Targets::OfTrack;
+        /// The targets among the keyframes of `y`.
+        y_targets ["y"]: Vec<Target>, optional = Targets::OfTrack;
+        /// The targets among the keyframes of `focus`.
+        focus_targets ["focus"]: Vec<Target>, optional = Targets::OfTrack;
     }
 
     /// Reusable animations, which a motion names in `custom`.

@@ -3,6 +3,7 @@
 use shaders::catalogue;
 
 use super::inner_keyframes::EffectKeyframes;
+use super::target::{CENTRE, OrTarget, Target, Targets};
 use crate::composition::fields::adapters::Computed;
 use crate::composition::fields::focus::{IsFace, PointOrFace};
 use crate::composition::fields::names::Choice;
@@ -61,12 +62,16 @@ object! {
         /// Hosted dialect: colour adjustments apply after the effects.
         adjusts_last: bool, implied = Computed(Some(false));
         /// The point of the source that `cover` keeps in view, and that `zoom` and Ken Burns motions move towards. On a video
-        /// or image, `"face"` follows a face, and makes `fit` default to `cover`.
-        focus: (f64, f64), optional = PointOrFace;
+        /// or image, `"face"` follows a face, and makes `fit` default to `cover`. On a scene or box, a target
+        /// follows an element inside it.
+        focus: (f64, f64), optional = OrTarget(PointOrFace, CENTRE);
         /// Whether `focus` is `"face"`.
         follows_face ["focus"]: bool, implied = IsFace;
         /// Magnification inside the box in percent, 100 to 1000. It centres `focus` as far as the edges allow.
         zoom: f64, or "100" = ZOOM;
+    } extra {
+        /// The target in `focus`.
+        focus_target ["focus"]: Vec<Target>, optional = Targets::OfField;
     }
 
     /// A point of a source.

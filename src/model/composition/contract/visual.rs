@@ -7,6 +7,7 @@ use super::Z_INDEX;
 use super::flex::Extras;
 use super::names::{Easing, MotionScope};
 use super::shape::{BLUR, OffsetRotate};
+use super::target::{MIDDLE, OrTarget, Target, Targets};
 use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
 use crate::composition::fields::animated::{EasingOrCurve, OtherCurve};
 use crate::composition::fields::names::Choice;
@@ -22,10 +23,12 @@ use crate::composition::{Curve, Length, Rgba, Size};
 object! {
     /// Position, transform and compositing of a visual element.
     Visual / VisualGiven = "visual" {
-        /// Horizontal position of the anchor point from the left edge, in pixels or percent of the canvas width.
-        x: Length, or "\"50%\"" = POSITION;
-        /// Vertical position of the anchor point from the top edge, in pixels or percent of the canvas height.
-        y: Length, or "\"50%\"" = POSITION;
+        /// Horizontal position of the anchor point from the left edge, in pixels or percent of the canvas width, or that of a
+        /// point on another element.
+        x: Length, or "\"50%\"" = OrTarget(POSITION, MIDDLE);
+        /// Vertical position of the anchor point from the top edge, in pixels or percent of the canvas height, or that of a
+        /// point on another element.
+        y: Length, or "\"50%\"" = OrTarget(POSITION, MIDDLE);
         /// Anchor point from the box's left edge, in pixels or percent of the box width.
         x_anchor: Length, or "\"50%\"" = POSITION;
         /// Anchor point from the box's top edge, in pixels or percent of the box height.
@@ -103,6 +106,10 @@ object! {
         /// Blurs the finished element beyond its box, as CSS `filter: blur()`: the Gaussian sigma in pixels, 0 to 500, or in
         /// viewport units.
         filter_blur: f64, or "0" = BLUR;
+        /// The target in `x`.
+        x_target ["x"]: Vec<Target>, optional = Targets::OfField;
+        /// The target in `y`.
+        y_target ["y"]: Vec<Target>, optional = Targets::OfField;
     } including {
         /// Its layout, if it is a box or in one, and its `extra` fields.
         item: Option<Extras>;

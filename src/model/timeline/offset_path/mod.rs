@@ -10,11 +10,9 @@ use kurbo::Point;
 use measured::Measured;
 pub(super) use measured::OutlineCache;
 
-use super::drawn::drawn;
 use super::flex::drawing::Viewport;
 use super::layout::{self, Placement};
-use super::motions::Moving;
-use super::{Timeline, graphics, keyframes, looks};
+use super::{Timeline, graphics, keyframes};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Length, OffsetRotate, Visual};
 use crate::scene::Homography;
@@ -88,42 +86,15 @@ impl<'a> Guide<'a> {
 
     /// The transform with the shape's motions. `None`: it has none, or one hides it.
     fn moved(&self) -> Option<Homography> {
-        let Self {
-            timeline,
-            placement,
-            at,
-            ..
-        } = *self;
-        let element = &*self.element;
-        let visual = element
-            .visual()
-            .filter(|visual| !visual.motion.is_empty())?;
-        let canvas = self.viewport.size;
-        let size = placement.size;
-        let decoration = looks::decoration(element, visual, size);
-        let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, size.0, size.1]);
-        let moving = Moving {
-            identity: looks::identity(element),
-            width: right - left,
-            height: bottom - top,
-            motions: &visual.motion,
-            animations: &timeline.composition.custom_animations,
-            span: timeline.span(element)?,
-            output_end: timeline.cut_end(element),
-            focus: None,
-            centres_focus: false,
-            canvas,
-            bounds: placement
-                .within(&timeline.inherited(element, at)?.rest)
-                .within(&self.viewport.offset)
-                .bounds(
-                    canvas,
-                    drawn(element, None, visual, size, decoration.as_ref()),
-                ),
-        };
-        let mut pose = moving.pose(timeline.nearest_moment(element, at)?)?;
-        pose.scale = (pose.scale.0 * pose.zoom, pose.scale.1 * pose.zoom);
-        Some(placement.moved(&pose, canvas))
+        let groups = self.timeline.inherited(&self.element, self.at)?.rest;
+        let pose = self.timeline.pose(
+            &self.element,
+            self.placement,
+            &groups,
+            self.viewport,
+            self.at,
+        )?;
+        Some(self.placement.moved(&pose, self.viewport.size))
     }
 
     /// Moves a follower onto the outline, which `transform` maps to their parent. `None`: there is no such point, or it is
