@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::filters::motion::streak::Streak;
 pub use crate::filters::motion::{Breakup, Distortion};
 use crate::programs::ramp::Wipe;
 

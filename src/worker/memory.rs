@@ -60,7 +60,7 @@ impl Budget {
         });
         let (scenes, bytes): (Vec<usize>, Vec<u64>) = nested.unzip();
         if bytes.iter().sum::<u64>() > self.textures() {
-            let what = "the simultaneous scenes and letterboxes need";
+            let what = "the simultaneous scenes, letterboxes and motion blurs need";
             return Err(failure::too_much_memory(
                 what,
                 bytes.iter().sum(),

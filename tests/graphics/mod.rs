@@ -12,6 +12,7 @@ mod chromium;
 mod frosted;
 mod keyframed;
 mod masks;
+mod motion_blur;
 mod overflow;
 mod path_following;
 mod polylines;

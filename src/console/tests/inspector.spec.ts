@@ -68,7 +68,7 @@ test("fields come from the schema, keep the formatting, and undo", async ({ page
   await page.getByRole("button", { name: /Show all/ }).click();
   await expect(field(page, "Novelty").locator("option")).toHaveText(["", "New"]);
   await field(page, "Find a field").fill("motion");
-  await expect(page.locator(".properties .caption")).toHaveText(["Motion"]);
+  await expect(page.locator(".properties .caption")).toHaveText(["Motion", "Motion blur"]);
   await button(page, "Add Motion").click();
   await expectDraft(page).toMatchObject({ elements: [{ motion: [{ type: "fade" }], visible: true }] });
 

@@ -10,6 +10,7 @@ use shaders::catalogue::{self, BLENDS, EFFECTS, Exit, MOTIONS, PRESETS, TRANSITI
 
 use super::contract::fit_speed::FitSpeed;
 use super::contract::inner_keyframes::{CounterKeyframes, EffectKeyframes};
+use super::contract::motion_blur::MotionBlur;
 use super::contract::spans::TextSpan;
 use super::contract::target::Target;
 use super::contract::text_defaults::InheritedStyle;
@@ -42,7 +43,8 @@ const COMMON: [(&Table, &str); 5] = [
 const BASES: [(&str, &str); 2] = [("box", "scene"), ("media", "video")];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 38] = [
+const OBJECTS: [(&Table, &str); 39] = [
+    (MotionBlur::TABLE, "animation.md#motion-blur"),
     (Target::TABLE, "animation.md#aiming-at-an-element"),
     (EffectKeyframes::TABLE, "animation.md#effects-and-counters"),
     (CounterKeyframes::TABLE, "animation.md#effects-and-counters"),

@@ -5,10 +5,11 @@
 
 use framelane_types::{FrameIndex, FrameRange};
 use kurbo::Shape as _;
+use shaders::raster::Pass;
 
 use super::anchors::moved;
 use super::segments::{CutSettings, MAX_SEGMENTS, frame_pixels, shorten};
-use crate::composition::Fill;
+use crate::composition::{Element, Fill};
 use crate::scene::{Content, Graphic, Layer, Node, Scene};
 use crate::timeline::{Evaluated, Timeline};
 
@@ -23,6 +24,8 @@ const PASS_COST: f64 = 0.5;
 /// Rasterising and blending a gradient, and any other shape or a text.
 const GRADIENT_COST: f64 = 0.3;
 const RASTER_COST: f64 = 0.1;
+/// One pass of a motion blur.
+const STREAK_COST: f64 = 2.0;
 /// Masking an element.
 const MASK_COST: f64 = 0.2;
 /// Stroking one dash, and drawing one moving character, in pixels.
@@ -95,7 +98,11 @@ fn pass_pixels(
                 earlier.map_or(scene, |earlier| &earlier.scene),
             )
         });
-        let look = element.and_then(|index| timeline.composition.elements.get(index)?.look());
+        let element = element.and_then(|index| timeline.composition.elements.get(index));
+        if let Some(passes) = element.and_then(|element| streak_passes(element, layer)) {
+            return nested + area(layer) * (passes as f64 * STREAK_COST + PASS_COST);
+        }
+        let look = element.and_then(Element::look);
         let effects = look.map_or(&[][..], |look| &look.effects);
         let others = layer.passes.len().saturating_sub(effects.len())
             + usize::from(is_rotated(layer))
@@ -129,6 +136,19 @@ fn pass_pixels(
         Node::Layer(_) => None,
     });
     layers.chain(transitions).sum()
+}
+
+/// The passes of its motion blur, if `layer` is the one that smears `element`.
+fn streak_passes(element: &Element, layer: &Layer) -> Option<usize> {
+    let wraps_itself = layer.nested.as_ref()?.elements == [Some(element.index)];
+    match &layer.passes[..] {
+        [Pass::Filter { filter, .. }]
+            if wraps_itself && element.visual()?.added().exposure > 0.0 =>
+        {
+            Some(filter.operations.len() - 1)
+        }
+        _ => None,
+    }
 }
 
 fn measured(kind: &str, name: &str) -> f64 {

@@ -86,7 +86,8 @@ mod tests {
             {"type": "text", "text": "a", "duration": 0.1, "font_url": "http://a.example/f",
              "motion": [{"type": "fade", "scope": "character", "spacing": 0.5}]},
             {"type": "image", "id": "i", "duration": 1, "source_url": "http://a.example/i", "width": "auto"},
-            {"type": "video", "source_url": "http://a.example/v", "out_point": 1, "z_rotation": 5},
+            {"type": "video", "source_url": "http://a.example/v", "out_point": 1, "z_rotation": 5,
+             "x": {"of": "i"}, "motion_blur": true, "keyframes": {"filter_blur": [{"time": 0, "value": 2}]}},
             {"type": "audio", "source_url": "http://a.example/a", "audio_track": "eng", "visible": false},
             {"type": "audio", "source_url": "http://a.example/a", "audio_track": 0, "volume": 50},
         ]});
@@ -121,7 +122,7 @@ mod tests {
             (VERSION, &*digest),
             (
                 25,
-                "bb85a7ef839d7d189f472d2c5b074cf2e2c9136a57d09257abe52c635b683e8e"
+                "1eca1aadd2bc1099975a05b4611d6ec8105a6c68a9a87722847d53e0b20b0f48"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -302,9 +302,9 @@ fn bad_keyframes_motions_and_times_name_their_field() {
             Conflict,
         ),
         (
-            json!({"motion_blur": {"samples": 4}}),
-            "motion_blur",
-            UnsupportedFeature,
+            json!({"motion_blur": {"samples": 257}}),
+            "motion_blur.samples",
+            Range,
         ),
         (json!({"identity": "z"}), "identity", UnknownField),
     ] {

@@ -25,6 +25,13 @@ use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides, Text
 impl Timeline {
     /// An element's layer at `at`. Outside its span, it holds its first or last frame.
     pub(super) fn layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
+        self.smeared(element, at, view, |view| {
+            self.sharp_layer(element, at, view)
+        })
+    }
+
+    /// The same without its motion blur.
+    fn sharp_layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
         let layer = self.viewed_layer(element, at, view)?;
         // Text, shapes and shadows may reach out of their box.
         let is_off = layer.is_clipped

@@ -40,6 +40,7 @@ mod layout_cache;
 mod looks;
 mod masks;
 mod mix;
+mod motion_blur;
 mod motions;
 mod nesting;
 mod offset_path;

@@ -132,6 +132,32 @@ impl View {
         [left * x, top * y, right * x, bottom * y]
     }
 
+    /// Its pixels with a `margin` on each side, as far as a nested canvas can hold that.
+    pub(super) fn surroundings(self, margin: f64) -> Edges {
+        let (width, height) = self.pixels();
+        let [x, y] = [width, height].map(|side| margin.min((MAX_SIDE - side) / 2.0 - 2.0).max(0.0));
+        [-x, -y, width + x, height + y]
+    }
+
+    /// The view of a canvas on the same pixel grid that covers `edges`, and the position of its top left corner.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "at most MAX_SIDE"
+    )]
+    pub(super) fn window(self, [left, top, right, bottom]: Edges) -> (Self, (f64, f64)) {
+        let [left, top] = [left, top].map(|edge| 2.0 * (edge / 2.0).floor());
+        let [width, height] =
+            [right - left, bottom - top].map(|side| 2 * (side / 2.0).ceil() as u32);
+        let view = Self {
+            origin: (self.origin.0 - left, self.origin.1 - top),
+            size: (width, height),
+            fixed_box: None,
+            ..self
+        };
+        (view, (left, top))
+    }
+
     /// The canvas on which the content of `layer` is composited, which has these edges in its box. Sets the layer's `area`
     /// and `detail` to match.
     pub(super) fn inside(self, layer: &mut Layer, [left, top, right, bottom]: Edges) -> Self {
@@ -266,16 +292,7 @@ impl Timeline {
         } else {
             return Some(layer);
         };
-        let bytes =
-            bincode::serde::encode_to_vec(&nested.scene, bincode::config::standard()).ok()?;
-        let content = Content::Scene {
-            digest: Digest(Sha256::digest(bytes).into()),
-        };
-        Some(Layer {
-            content,
-            nested: Some(Arc::new(nested)),
-            ..layer
-        })
+        with_nested(layer, nested)
     }
 
     /// The copies of the text of `outer`, over its background.
@@ -380,6 +397,19 @@ impl Timeline {
             view,
         ))
     }
+}
+
+/// `layer` with the scene `nested` as its content.
+pub(super) fn with_nested(layer: Layer, nested: Evaluated) -> Option<Layer> {
+    let bytes = bincode::serde::encode_to_vec(&nested.scene, bincode::config::standard()).ok()?;
+    let content = Content::Scene {
+        digest: Digest(Sha256::digest(bytes).into()),
+    };
+    Some(Layer {
+        content,
+        nested: Some(Arc::new(nested)),
+        ..layer
+    })
 }
 
 fn leaves_bars(layer: &Layer) -> bool {

@@ -11,13 +11,7 @@ use serde_json::{Value, json};
 
 /// They make the server contact other hosts, after the output is complete.
 const DELIVERY: [&str; 2] = ["webhook_url", "destination"];
-const UNSUPPORTED: [&str; 5] = [
-    "glow",
-    "motion_blur",
-    "path_keyframes",
-    "speed_ramp",
-    "watermark_url",
-];
+const UNSUPPORTED: [&str; 4] = ["glow", "path_keyframes", "speed_ramp", "watermark_url"];
 /// Candidates for all fields of a type: validation picks those that fit. They are small, to keep renders short.
 const NUMBERS: [f64; 14] = [
     -20.0, 0.0, 0.1, 0.25, 0.4, 0.5, 0.8, 1.0, 1.5, 2.0, 3.0, 12.0, 30.0, 140.0,

@@ -1,5 +1,7 @@
 //! What motions do to the pixels of a whole element.
 
+pub(crate) mod streak;
+
 use serde::{Deserialize, Serialize};
 
 use crate::filter::{Filter, Node, kernels};

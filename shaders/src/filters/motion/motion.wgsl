@@ -30,3 +30,16 @@ fn kernel_evaporate(at: Site, image: Image, vapour: vec4f, rise: f32, progress: 
 }
 
 fn kernel_dim(at: Site, color: vec4f, gain: f32) -> vec4f { return shade(color, gain); }
+
+// The image at `point` after the projective map with the rows x, y and w.
+fn mapped(image: Image, point: vec3f, x: vec3f, y: vec3f, w: vec3f) -> vec4f {
+    return bilinear(image, vec2f(dot(x, point), dot(y, point)) * (1.0 / max(dot(w, point), 1e-3)));
+}
+
+// The mean of four poses, each a map of three rows.
+fn kernel_streak(at: Site, image: Image, rows: array<vec3f, 12>) -> vec4f {
+    let point = vec3f(at.origin + at.q, 1.0);
+    let early = mapped(image, point, rows[0], rows[1], rows[2]) + mapped(image, point, rows[3], rows[4], rows[5]);
+    let late = mapped(image, point, rows[6], rows[7], rows[8]) + mapped(image, point, rows[9], rows[10], rows[11]);
+    return 0.25 * (early + late);
+}

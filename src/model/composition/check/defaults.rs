@@ -113,6 +113,7 @@ fn is_plain(scene: &SceneElement, default: &SceneElement) -> bool {
     let mut allowed = Visual {
         z_index: own.z_index,
         item: own.item.clone(),
+        motion_blur: own.motion_blur,
         ..default.visual.clone()
     };
     let is_simple_box = scene.flex.is_some() && scene.transitions.is_empty();

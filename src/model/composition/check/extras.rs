@@ -16,15 +16,24 @@ use crate::composition::{Curve, CurveName, KeyTime, Keyframe, Keyframes, Length,
 
 /// An element without such fields stays as it is.
 pub(super) fn collect(composition: &mut CompositionGiven) {
+    // By element. A scene precedes its elements.
+    let mut exposures: Vec<Option<f64>> = Vec::new();
     for (_, element) in composition.elements.iter_mut().flatten() {
-        let added = added_to(element);
+        let parent = element
+            .common()
+            .parent
+            .and_then(|parent| *exposures.get(parent)?);
+        let own = element.visual().and_then(|visual| visual.exposure);
+        let exposure = own.or(parent).or(composition.exposure);
+        exposures.push(exposure);
+        let added = added_to(element, exposure.unwrap_or(0.0));
         if added != Added::default() {
             store(element, added);
         }
     }
 }
 
-fn added_to(element: &mut ElementGiven) -> Added {
+fn added_to(element: &mut ElementGiven, exposure: f64) -> Added {
     let mut tracks = Vec::new();
     if let Some(keys) = &element.common().keyframes {
         tracks.extend(
@@ -69,6 +78,7 @@ fn added_to(element: &mut ElementGiven) -> Added {
             .visual()
             .and_then(|visual| visual.filter_blur)
             .unwrap_or(0.0),
+        exposure,
         tracks,
         aims: aims_of(element).unwrap_or_default(),
     }

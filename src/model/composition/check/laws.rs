@@ -196,10 +196,6 @@ fn an_unsupported_field_is_rejected_with_its_alternative() {
             "`shadow_blur`",
         ),
         (
-            json!({"type": "text", "text": "a", "duration": 1, "motion_blur": true}),
-            "`whip_*`",
-        ),
-        (
             json!({"type": "video", "source_url": "http://a.example/v", "remove_background": true}),
             "mask_mode \"luminance\"",
         ),

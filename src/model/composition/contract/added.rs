@@ -14,6 +14,8 @@ pub(crate) const MAX_BLUR: f64 = 500.0;
 pub(crate) struct Added {
     /// The sigma of `filter_blur`, in units of the box.
     pub(crate) filter_blur: f64,
+    /// The exposure of its own or its inherited `motion_blur`, as a fraction of a frame. 0 is none.
+    pub(crate) exposure: f64,
     /// An element with any also has `keyframes`, which may be empty.
     pub(crate) tracks: Vec<Track>,
     /// Ascending by field and keyframe.
@@ -108,6 +110,7 @@ impl Property {
 
 static NOTHING_ADDED: Added = Added {
     filter_blur: 0.0,
+    exposure: 0.0,
     tracks: Vec::new(),
     aims: Vec::new(),
 };

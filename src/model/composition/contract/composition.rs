@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use shaders::catalogue;
 
+use super::motion_blur::{Exposure, IsBlurred};
 use super::names::{Quality, RateControl, Speed, TransitionAudio};
 use super::text_defaults::InheritedStyle;
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd, TimeWindow};
@@ -74,8 +75,8 @@ object! {
         custom_animations: CustomAnimations, or "{}" = Nested::<CustomAnimations>::NEW;
         /// `hosted` selects the hosted API's stacking order, anchors and defaults. Defaults to the server's `api.dialect`.
         dialect: Dialect, optional = Choice::<Dialect>::NEW;
-        /// Not supported: the `whip_*` motions have their own blur.
-        motion_blur: bool, optional = Anything, unsupported;
+        /// Smears elements along their movement, unless they set their own. It is off by default.
+        motion_blur: bool, optional = IsBlurred;
         /// Not supported: add an image element with `"duration": "end"`.
         watermark_url: bool, optional = Anything, unsupported;
         /// A relative `duration`, until the timeline has resolved it.
@@ -88,6 +89,9 @@ object! {
         locale: String, optional = LOCALE;
         /// Renders only this time range, with its audio. All other times still count from the start of the composition.
         window: TimeWindow, optional = Nested::<TimeWindow>::NEW;
+    } extra {
+        /// That of `motion_blur`.
+        exposure ["motion_blur"]: f64, optional = Exposure;
     } late {
         /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
         format_source = CLIP_ID;

@@ -13,6 +13,7 @@ pub(super) mod fit_speed;
 pub(crate) mod flex;
 pub(crate) mod inner_keyframes;
 mod media;
+pub(crate) mod motion_blur;
 mod names;
 mod picture;
 mod relative;

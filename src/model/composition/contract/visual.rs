@@ -5,10 +5,11 @@ use shaders::programs::frame::MaskShape;
 
 use super::Z_INDEX;
 use super::flex::Extras;
+use super::motion_blur::{Exposure, IsBlurred};
 use super::names::{Easing, MotionScope};
 use super::shape::{BLUR, OffsetRotate};
 use super::target::{MIDDLE, OrTarget, Target, Targets};
-use crate::composition::fields::adapters::{Anything, Computed, Replaceable};
+use crate::composition::fields::adapters::{Computed, Replaceable};
 use crate::composition::fields::animated::{EasingOrCurve, OtherCurve};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
@@ -88,8 +89,8 @@ object! {
         offset_distance: f64, optional = Percent::FROM_ZERO;
         /// `auto` adds the direction of `offset_path` to `z_rotation`.
         offset_rotate: OffsetRotate, or "\"none\"" = Choice::<OffsetRotate>::NEW;
-        /// Not supported: the `whip_*` motions have their own blur.
-        motion_blur: bool, optional = Anything, unsupported;
+        /// Smears the element along its movement. It defaults to that of its scene, its box or the composition.
+        motion_blur: bool, optional = IsBlurred;
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
         is_centered: bool, implied = Computed(Some(false));
         /// Masks the element to a shape in the largest centred square of its box. Border and shadow follow the mask.
@@ -110,6 +111,8 @@ object! {
         x_target ["x"]: Vec<Target>, optional = Targets::OfField;
         /// The target in `y`.
         y_target ["y"]: Vec<Target>, optional = Targets::OfField;
+        /// That of `motion_blur`.
+        exposure ["motion_blur"]: f64, optional = Exposure;
     } including {
         /// Its layout, if it is a box or in one, and its `extra` fields.
         item: Option<Extras>;

@@ -103,9 +103,11 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Vec<Placed> {
-        let background = element
-            .scene()
-            .and_then(|scene| background(scene, || self.viewed_layer(element, at, view)));
+        let background = element.scene().and_then(|scene| {
+            self.smeared(element, at, view, |view| {
+                background(scene, || self.viewed_layer(element, at, view))
+            })
+        });
         let mut parts =
             Vec::from_iter(background.map(|layer| Placed::of(layer, Some(element.index))));
         parts.extend(self.stack(
