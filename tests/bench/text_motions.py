@@ -1,7 +1,9 @@
-"""The cost of motions by word, against the same motions by character."""
+"""The cost of motions by word, against the same motions by character, and that of blurs."""
 
+import json
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from statistics import median
 
 import sources
 from cache import HEADER, figure
@@ -9,6 +11,7 @@ from rows import Json, canvas, text
 from server import Server, serve
 
 PARAGRAPH = "Titles move by word and by line, wherever the text of a row happens to wrap. " * 4
+PAIRS = 5
 MOTIONS: dict[str, Json] = {
     "Slide": {"type": "slide_up"},
     "Clipped slide": {"type": "slide_up", "clip": True},
@@ -40,4 +43,31 @@ def measure(binary: Path, media: Path) -> bool:
     return figure("Words / characters", sum(pair[0] for pair in times), sum(pair[1] for pair in times), 1, 0)
 
 
-GROUPS = {"words": measure}
+def headline(motion: str) -> Json:
+    """Some word moves in every frame."""
+    motions = [{"type": motion, "scope": "word", "duration": 5}]
+    return canvas(text("Videos that look as good as a browser's", 140, width="80%", motion=motions))
+
+
+def measure_blurs(binary: Path, media: Path) -> bool:
+    """Returns whether blurred words and motion blur are within their bounds, in the CPU time of whole renders."""
+    sources.copy_originals(media)
+    title = json.loads((sources.ROOT / "tests/compositions/slam.json").read_text())
+    resting = canvas(text("At rest", 280, keyframes={"opacity": [{"time": 0, "value": 0}, {"time": 5, "value": 100}]}))
+    cases = {
+        "Blur by word / fade by word": (headline("blur"), headline("fade"), 1.5),
+        "Kinetic title with / without motion blur": (title, {**title, "motion_blur": False}, 2),
+        "Title at rest with / without motion blur": ({**resting, "motion_blur": True}, resting, 1.05),
+    }
+    files = [media / "blurred.mp4", media / "sharp.mp4"]
+    within_bounds = []
+    print(HEADER)
+    with serve(binary, media) as one, serve(binary, media) as other, ThreadPoolExecutor() as pool:
+        for name, (blurred, sharp, bound) in cases.items():
+            pairs = [list(pool.map(Server.render, (one, other), (blurred, sharp), files)) for _ in range(PAIRS)]
+            with_blur, without = (median(pair[side].cpu for pair in pairs) for side in (0, 1))
+            within_bounds.append(figure(name, with_blur, without, bound, 0))
+    return all(within_bounds)
+
+
+GROUPS = {"words": measure, "blurs": measure_blurs}

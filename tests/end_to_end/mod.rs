@@ -46,6 +46,7 @@ mod mcp_clients;
 mod minimal;
 mod mistakes;
 mod monitoring;
+mod motion;
 mod mutants;
 mod new;
 mod nginx;
