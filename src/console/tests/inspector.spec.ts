@@ -125,6 +125,37 @@ test("objects and lists are edited to any depth, also those of a new field", asy
   });
 });
 
+test("blurs and targets are set in the panel, and a target follows a copy", async ({ page }) => {
+  const group = (name) => page.getByRole("group", { name, exact: true });
+  const shape = (id, x) => ({ type: "shape", id, shape: "ellipse", duration: 2, width: 30, height: 30, x });
+  const elements = [{ ...shape("goal", 200), y: 50 }, shape("dot", 50)];
+  await page.goto("/play");
+  await replace(page, { width: 320, height: 180, elements: [{ type: "scene", id: "stage", zoom: 150, elements }] });
+  await row(page, /^dot/).click();
+  await field(page, "X").focus();
+  await button(page, "Advanced X").click();
+  await expect(group("X").getByLabel("Of", { exact: true })).toHaveValue("goal");
+  await field(page, "Find a field").fill("blur");
+  await field(page, "Filter blur").fill("4");
+  await field(page, "Motion blur").check();
+  const dot = { x: { of: "goal" }, filter_blur: 4, motion_blur: true };
+  await expectDraft(page).toMatchObject({ elements: [{ elements: [{}, dot] }] });
+  await expectValid(page);
+  await dragBy(page, box(page, "elements[0].elements[1]"), 30, 30);
+  await expectDraft(page).toHaveProperty("elements.0.elements.1.y");
+  await expectDraft(page).toHaveProperty("elements.0.elements.1.x", dot.x);
+
+  await row(page, /^stage/).click();
+  await field(page, "Find a field").fill("focus");
+  await field(page, "Focus").focus();
+  await button(page, "Advanced Focus").click();
+  await group("Focus").getByLabel("Of", { exact: true }).fill("dot");
+  await button(page, "Duplicate").click();
+  const copy = { focus: { of: "dot-2" }, elements: [{}, { x: { of: "goal-2" } }] };
+  await expectDraft(page).toMatchObject({ elements: [{ focus: { of: "dot" } }, copy] });
+  await expectValid(page);
+});
+
 test("a value becomes a variable, and literal braces stay literal", async ({ page }) => {
   const { elements, ...canvas } = title({ text: "{{ braces" });
   await page.goto("/play");

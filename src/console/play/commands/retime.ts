@@ -203,6 +203,7 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
   if (element.type === "media") return "it may be a video or an image";
   const field = [...NONLINEAR, ...UNSPLITTABLE].find((field) => element[field]);
   if (field) return `its second part cannot continue “${wordsOf(field)}”`;
+  if (itemsOf(element.effects).some((effect) => effect.keyframes)) return "one of its effects has keyframes";
   if (itemsOf(element.motion).some((motion) => "time" in motion)) return "one of its motions has a time";
   return isSingle(element) && isLinear(element) && canDrag(element, "end") ? undefined : "the template computes it";
 }

@@ -1,7 +1,16 @@
 /** The first values of new objects and list items, and the fields that others cannot do without. */
 import type { JSONPath } from "jsonc-parser";
 import { named } from "../document/clips";
-import { type Values, elementsOf, isAudio, isObject, isWithin, parse, valueAt } from "../document/composition";
+import {
+  type Values,
+  elementsOf,
+  isAudio,
+  isObject,
+  isWithin,
+  parentOf,
+  parse,
+  valueAt,
+} from "../document/composition";
 import { type Field, entryOf, fieldOf } from "../document/fields";
 import { nodeAt, withFields, withValue, without } from "../document/json";
 import { STILL_TIME, isStill } from "../document/requests";
@@ -9,6 +18,8 @@ import type { Schema } from "../document/schema";
 
 /** In a list, these ascend. */
 const POSITIONS = ["time", "start", "offset"];
+/** These refer to a visual element in the same list. */
+const AIMING = ["x", "y", "value"];
 const THUMBNAIL_TIME = ["thumbnail_time"];
 const COLORS = ["#4f46e5", "#f43f8e"];
 const SHADOW = { shadow_color: "#00000080" };
@@ -58,7 +69,9 @@ export function withSeed(
   /** Another element, preferably one with audio, as most references need that. */
   function someId(): string {
     const others = [...elementsOf(parse(text))].filter(([path]) => !isWithin(selected, path));
+    const siblings = others.filter(([path, { type }]) => parentOf(path) === parentOf(selected) && type !== "audio");
     const [path] =
+      (AIMING.includes(field.name) ? siblings[0] : undefined) ??
       others.find(([, { speech }]) => speech) ??
       others.find(([, { type }]) => type === "video" || type === "audio") ??
       others[0] ??

@@ -102,7 +102,11 @@ export function entryOf(root: Schema, group: Field, schema: Schema, name: string
 export function fieldsIn(root: Schema, group: Field, value: Values): Field[] {
   const schema = groupSchemaOf(group, value);
   if (!schema.properties) return Object.entries(value).map(([name, one]) => entryOf(root, group, schema, name, one));
-  const fields = declaredFields(root, schema);
+  // An empty object can still become any of the field's kinds.
+  const kinds = Object.keys(value).length ? [schema] : group.groups;
+  const fields = kinds
+    .flatMap((kind) => declaredFields(root, kind))
+    .filter((field, index, all) => all.findIndex(({ name }) => name === field.name) === index);
   const own = fields.filter(({ name }) => !DIRECTIVES.includes(name));
   return fields.map((field) => {
     const isPlain = own.length <= SMALL_GROUP && own.includes(field) && field.kind !== "group";
