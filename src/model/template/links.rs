@@ -421,28 +421,34 @@ impl Links {
                 self.explain(&path, field, &id);
             }
         }
-        for field in AimedField::ALL.map(AimedField::name) {
-            self.relink_target(&path, field, object.get_mut(field));
-            let track = object
-                .get_mut("keyframes")
-                .and_then(|keys| keys.get_mut(field)?.as_array_mut());
-            for (index, key) in track.into_iter().flatten().enumerate() {
-                let owner = item(&member(&member(&path, "keyframes"), field), index);
-                self.relink_target(&owner, "value", key.get_mut("value"));
+        for (name, value) in object.iter_mut() {
+            if let Value::Object(inner) = value {
+                self.relink_targets(&path, name, inner);
             }
         }
         self.relink_lists(object);
     }
 
-    /// Updates `value`, the `field` of the object at `path`, if it is a point on another element.
-    fn relink_target(&mut self, path: &str, field: &str, value: Option<&mut Value>) {
-        let Some(id) = value.and_then(|value| value.get_mut("of")) else {
-            return;
-        };
-        let path = member(path, field);
-        self.check_copies(&path, "of", Some(id));
-        if let Some(id) = self.point(Some(id), false) {
-            self.explain(&path, "of", &id);
+    /// Updates the points on other elements in `value`, which is the field `name` of the element at `path`.
+    fn relink_targets(&mut self, path: &str, name: &str, value: &mut Map<String, Value>) {
+        let aimed = AimedField::ALL.map(AimedField::name);
+        if aimed.contains(&name) {
+            self.relink_target(&member(path, name), value.get_mut("of"));
+        } else if name == "keyframes" {
+            for field in aimed {
+                let track = value.get_mut(field).and_then(Value::as_array_mut);
+                for (index, key) in track.into_iter().flatten().enumerate() {
+                    let path = format!("{}.{field}[{index}].value", member(path, name));
+                    self.relink_target(&path, key.pointer_mut("/value/of"));
+                }
+            }
+        }
+    }
+
+    fn relink_target(&mut self, path: &str, id: Option<&mut Value>) {
+        self.check_copies(path, "of", id.as_deref());
+        if let Some(id) = self.point(id, false) {
+            self.explain(path, "of", &id);
         }
     }
 

@@ -45,21 +45,10 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
         .filter(|element| element.is_visible())
     {
         let (path, fields) = (element.path().to_owned(), element_at(json, element.path()));
-        fractions(fields, &path, report);
-        fractions(
-            &peaks(&fields["keyframes"]),
-            &member(&path, "keyframes"),
-            report,
-        );
+        fractions_with_keyframes(fields, &path, report);
         for list in ["effects", "motion"] {
             for (index, entry) in fields[list].as_array().into_iter().flatten().enumerate() {
-                let path = item(&member(&path, list), index);
-                fractions(entry, &path, report);
-                fractions(
-                    &peaks(&entry["keyframes"]),
-                    &member(&path, "keyframes"),
-                    report,
-                );
+                fractions_with_keyframes(entry, &item(&member(&path, list), index), report);
             }
         }
         super::offset_path::warn(element, fields, report);
@@ -98,7 +87,14 @@ fn peaks(keyframes: &Value) -> Value {
 }
 
 fn fractions(fields: &Value, path: &str, report: &mut Report<'_>) {
-    let positive = |field: &str| fields[field].as_f64().filter(|value| *value > 0.0);
+    // An object has few numbers, so comparing their names is cheaper than hashing every name in the tables.
+    let mut numbers = Vec::new();
+    for (name, value) in fields.as_object().into_iter().flatten() {
+        if let Some(number) = value.as_f64().filter(|number| *number > 0.0) {
+            numbers.push((name.as_str(), number));
+        }
+    }
+    let positive = |field: &str| Some(numbers.iter().find(|(name, _)| *name == field)?.1);
     for (field, max) in PERCENTAGES {
         if let Some(value) = positive(field).filter(|value| *value <= max) {
             let percent = value * 100.0;
@@ -426,4 +422,11 @@ fn of_text(style: &TextStyle) -> [Dependency; 8] {
             style.max_words.is_some() && style.cue_field().is_none() && animation.is_none(),
         ),
     ]
+}
+
+fn fractions_with_keyframes(fields: &Value, path: &str, report: &mut Report<'_>) {
+    fractions(fields, path, report);
+    if let Some(keyframes) = fields.get("keyframes") {
+        fractions(&peaks(keyframes), &member(path, "keyframes"), report);
+    }
 }
