@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use cluster::State;
 use cluster::model::{Digest, NodeId, ObjectRef, Requirement};
+use cluster::state::Job;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
@@ -171,6 +172,11 @@ impl Inventories {
     /// The inventory of `node`; empty if it has announced none.
     pub fn of(&self, node: NodeId) -> Arc<Inventory> {
         self.lock().nodes.get(&node).cloned().unwrap_or_default()
+    }
+
+    /// Whether `node` has the capability that `job` is pinned to, if any.
+    pub(crate) fn meets_pin(&self, node: NodeId, job: &Job) -> bool {
+        job.pin().is_none_or(|pin| self.of(node).meets(pin))
     }
 
     /// Lets the scheduler place renders by their fonts. Only the first call counts.

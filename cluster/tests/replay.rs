@@ -148,6 +148,12 @@ fn write(path: &PathBuf, level: Level) {
             let wanted = Some(waits[kept.len() % waits.len()]);
             is_typical = state.jobs.values().any(|job| state.wait_of(job) == wanted);
         }
+        if level == Level::PINS {
+            is_typical = state.jobs.values().any(|job| match kept.len() {
+                0..6 => job.pin().is_some(),
+                _ => job.kind.task_type().is_some() && job.frames.is_some(),
+            });
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -172,7 +178,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain(8..=19).map(Level) {
+    for level in (0..=5).chain(8..=20).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

@@ -116,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(19);
+    pub const NEWEST: Self = Self(20);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -138,6 +138,9 @@ impl Level {
 
     /// The first level at which only a render's own faults use up its attempts, and every loss of a node counts.
     pub const FAULTS: Self = Self(19);
+
+    /// The first level at which a job can be pinned to a capability, and a standalone task can have a plan.
+    pub const PINS: Self = Self(20);
 
     /// The level, if this build supports it.
     ///

@@ -64,7 +64,7 @@ pub enum JobKind {
     Deliver(JobId),
     /// A [`Self::Task`] of the type `transcribe` that was admitted below level 13.
     Transcription,
-    /// A client's standalone task of this type. It has no plan: its last prepare makes the artifact.
+    /// A client's standalone task of this type. Its last prepare makes the artifact, or from level 20 on a plan.
     Task(Label),
 }
 

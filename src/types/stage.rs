@@ -97,6 +97,22 @@ impl Stage {
         }
     }
 
+    /// A stage without tasks. The prepare that asks for it runs again immediately, and from then on the job's prepare and
+    /// segments need `requirement`. Nothing reads `payload`.
+    #[doc(hidden)]
+    pub fn pin(label: Label, payload: ObjectRef, requirement: Requirement) -> Self {
+        Self {
+            requirement: Some(requirement),
+            ..Self::new(label, payload, 0)
+        }
+    }
+
+    /// The requirement, if it is a [`Self::pin`].
+    #[doc(hidden)]
+    pub fn as_pin(&self) -> Option<&Requirement> {
+        self.requirement.as_ref().filter(|_| self.tasks == 0)
+    }
+
     /// The transcription of the `chunks` that `list` describes.
     pub fn transcription(list: ObjectRef, chunks: u32) -> Self {
         let advice = "no render node with a speech model is available (see `framelane doctor`)";
@@ -127,6 +143,19 @@ impl Requirement {
             capability: capability.to_owned(),
             advice: advice.to_owned(),
         }
+    }
+
+    /// The same for one `version` of the capability. A node announces both names.
+    #[doc(hidden)]
+    pub fn of_version(&self, version: impl fmt::Display) -> Self {
+        Self::new(&format!("{}@{version}", self.capability), &self.advice)
+    }
+
+    /// The same for any version.
+    #[doc(hidden)]
+    pub fn of_any_version(&self) -> Self {
+        let name = self.capability.split('@').next().unwrap_or_default();
+        Self::new(name, &self.advice)
     }
 }
 

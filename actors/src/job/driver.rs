@@ -36,8 +36,10 @@ pub(crate) struct Sight {
     pub(crate) units: BTreeMap<(TaskKind, Epoch), u64>,
     /// Which nodes take work.
     pub(crate) nodes: Availability,
-    /// A requirement of an open stage that none of them meets.
+    /// A requirement of an open stage, or of the job's pin in any version, that none of them meets.
     pub(crate) unmet: Option<Requirement>,
+    /// They have its pinned capability only in another version, or under another fingerprint.
+    pub(crate) is_pin_gone: bool,
 }
 
 /// What is to be done about it.
@@ -240,8 +242,10 @@ impl JobDriver {
 
 /// Whether some live node may render this job.
 fn fingerprint_lives(job: &Job, sight: &Sight) -> bool {
-    job.fingerprint
-        .is_none_or(|wanted| sight.nodes.ready.contains(&wanted))
+    !sight.is_pin_gone
+        && job
+            .fingerprint
+            .is_none_or(|wanted| sight.nodes.ready.contains(&wanted))
 }
 
 /// The progress that stages before planning have made: up to a third of a render's.

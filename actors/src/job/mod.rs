@@ -11,7 +11,7 @@ mod tests;
 use std::sync::Arc;
 
 use cluster::State;
-use cluster::model::JobId;
+use cluster::model::{JobId, Requirement};
 use ractor::{Actor, ActorProcessingErr, ActorRef, RpcReplyPort, async_trait};
 use tokio::task::JoinSet;
 
@@ -130,17 +130,30 @@ impl JobState {
         let job = applied.jobs.get(&self.args.job).cloned();
         let workspace = job.as_ref().map_or("", |job| &job.workspace);
         let stages = job.iter().flat_map(|job| job.open_stages());
+        let pinned = job.as_ref().filter(|job| job.rendered_at.is_none());
+        let pin = pinned.and_then(|job| job.pin());
         let unmet = stages
             .filter_map(|stage| stage.requirement.clone())
+            .chain(pin.map(Requirement::of_any_version))
             .find(|requirement| {
                 !nodes
                     .ready_ids
                     .iter()
                     .any(|node| live.inventories.of(*node).serves(requirement, workspace))
             });
+        let is_pin_gone = pinned
+            .filter(|_| pin.is_some() && unmet.is_none())
+            .is_some_and(|job| {
+                let mut ready = nodes.ready_ids.iter().zip(&nodes.ready);
+                !ready.any(|(node, fingerprint)| {
+                    job.fingerprint.is_none_or(|own| own == *fingerprint)
+                        && live.inventories.meets_pin(*node, job)
+                })
+            });
         Sight {
             job,
             unmet,
+            is_pin_gone,
             ran: self.args.clock.ran(),
             units,
             nodes,

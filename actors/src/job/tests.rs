@@ -30,6 +30,7 @@ fn sight(job: &Arc<Job>, stamp: u64, units: &[(u32, u64, u64)], nodes: &[Fingerp
             .map(|&(segment, epoch, units)| ((TaskKind::Segment(segment), Epoch(epoch)), units))
             .collect(),
         unmet: None,
+        is_pin_gone: false,
         nodes: Availability {
             ready: nodes.to_vec(),
             ..Availability::default()
@@ -115,6 +116,7 @@ fn an_ended_or_unknown_job_stops_its_actor() {
     let mut driver = JobDriver::new(JOB, Timings::default());
     let gone = JobEvent::Seen(Sight {
         unmet: None,
+        is_pin_gone: false,
         job: None,
         ran: RanTime(0),
         units: BTreeMap::new(),
@@ -188,6 +190,7 @@ fn a_job_that_no_node_takes_ends_with_the_reason() {
     let mut driver = JobDriver::new(JOB, timings);
     let look = JobEvent::Seen(Sight {
         unmet: None,
+        is_pin_gone: false,
         job: state.jobs.get(&JOB).cloned(),
         ran: RanTime(0),
         units: BTreeMap::new(),
@@ -227,6 +230,21 @@ fn a_job_whose_requirement_no_node_meets_fails_with_advice() {
         };
         assert_eq!(error.message, advice);
     }
+}
+
+#[test]
+fn a_job_whose_pinned_version_is_gone_is_planned_again() {
+    let (state, _) = planned(JOB, 1, 30);
+    let timings = Timings::default();
+    let mut look = sight(&state.jobs[&JOB], 0, &[], &[OWN]);
+    if let JobEvent::Seen(sight) = &mut look {
+        sight.is_pin_gone = true;
+    }
+    let mut driver = JobDriver::new(JOB, timings);
+    let start = Instant::now();
+    assert!(proposals(&driver.on(look.clone(), start)).is_empty());
+    let effects = driver.on(look, start + timings.fingerprint_gone);
+    assert!(matches!(proposals(&effects)[..], [Command::Replan { .. }]));
 }
 
 #[test]

@@ -306,11 +306,20 @@ impl SchedulerCore {
         self.wanted_back.extend(isolation.wanted_back);
         // What waits while slots are free waits for other nodes.
         if slots.iter().any(|node| node.free > 0) {
-            let mut moved =
-                spread::steal(&ahead, &self.seen, &mut slots, leases, &ended, &backlogged);
+            let inventories = &self.inventories;
+            let mut moved = spread::steal(
+                &ahead,
+                &self.seen,
+                &mut slots,
+                leases,
+                &ended,
+                &backlogged,
+                inventories,
+            );
             if moved.is_empty() && round == Round::default() {
                 let (seen, total) = (&self.seen, capacity.slots);
-                let copied = spread::copy_straggler(&ahead, seen, &slots, total, leases, now);
+                let copied =
+                    spread::copy_straggler(&ahead, seen, &slots, total, leases, inventories, now);
                 moved.extend(copied);
             }
             for moved in moved {

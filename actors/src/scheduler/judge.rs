@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use cluster::State;
 use cluster::command::Report;
 use cluster::model::fault::Fault;
-use cluster::model::{AttemptOutcome, Failure, Level, NodeId, TaskKind};
+use cluster::model::{AttemptOutcome, Failure, Level, NodeId, Requirement, TaskKind};
 use cluster::state::{Job, MAX_FAILURES, suspects};
 
 use super::core::SchedulerCore;
@@ -69,10 +69,13 @@ impl SchedulerCore {
                 fonts: own.fonts.clone(),
                 ..Needs::default()
             });
+        let pin = job.pin().map(Requirement::of_any_version);
         self.takers(state, now).any(|(facts, other)| {
-            let lack = self.inventories.of(other.id).lack(&needs);
+            let inventory = self.inventories.of(other.id);
+            let lack = inventory.lack(&needs);
             Some(other.fingerprint) != job.fingerprint
                 && facts.can_render(now, &self.timings)
+                && pin.as_ref().is_none_or(|pin| inventory.meets(pin))
                 && lack.encoders == 0
                 && lack.fonts <= own.lack(&needs).fonts
         })

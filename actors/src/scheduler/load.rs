@@ -44,8 +44,9 @@ impl<'a> Loads<'a> {
             let load = by_workspace.entry(&job.workspace).or_default();
             load.renders += 1;
             let is_fetched = job.plan.is_none() && job.tasks.contains_key(&TaskKind::Fetch);
-            // One that waits for a provider must not hold up those that need none.
-            load.unprepared += u32::from(is_fetched && job.open_calls().next().is_none());
+            // One that waits for a provider or a model must not hold up those that need none.
+            let is_waiting = job.open_calls().next().is_some() || job.seeks_capable_node();
+            load.unprepared += u32::from(is_fetched && !is_waiting);
             let undivided = [TaskKind::Prepare, TaskKind::Audio]
                 .into_iter()
                 .chain(job.stages.iter().filter_map(|stage| stage.kinds().next()));

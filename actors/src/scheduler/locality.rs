@@ -67,10 +67,16 @@ impl<'a> Locality<'a> {
         self.backlogged.contains(&(node, job.id))
     }
 
-    /// Whether `node` has what the task's stage requires.
+    /// Whether `node` may prepare the job and render its segments.
+    pub(super) fn meets_pin(&self, job: &Job, node: NodeId) -> bool {
+        self.inventories.meets_pin(node, job)
+    }
+
+    /// Whether `node` has what the task's stage, or its job's pin, requires.
     pub(super) fn is_capable(&self, job: &Job, kind: TaskKind, node: &FreeSlots) -> bool {
         let Some(stage) = job.stage_of(kind) else {
-            return true;
+            return !matches!(kind, TaskKind::Prepare | TaskKind::Segment(_))
+                || self.meets_pin(job, node.node);
         };
         let is_understood = node.supports_stages || !matches!(kind, TaskKind::Auxiliary(_));
         let requirement = stage.requirement.as_ref();
@@ -140,6 +146,7 @@ impl<'a> Locality<'a> {
             return None;
         }
         let mut nodes: Vec<_> = slots.iter().filter(|node| node.can_render).collect();
+        nodes.retain(|node| self.meets_pin(job, node.node));
         if nodes.iter().any(|node| Some(node.fingerprint) != left) {
             nodes.retain(|node| Some(node.fingerprint) != left);
         }
@@ -152,7 +159,9 @@ impl<'a> Locality<'a> {
         // The only node with its fonts may be the one that fails it.
         let ignores_fonts = failures.has_reported(TaskKind::Prepare) && left.is_none();
         let announced = nodes.iter().filter(|node| !node.is_unannounced);
-        let absent = absent.iter().filter(|node| Some(node.fingerprint) != left);
+        let absent = absent
+            .iter()
+            .filter(|node| Some(node.fingerprint) != left && self.meets_pin(job, node.id));
         let mut by_lack: BTreeMap<Lack, BTreeSet<NodeId>> = BTreeMap::new();
         for node in announced
             .map(|node| node.node)

@@ -101,9 +101,13 @@ impl<'a> OpenJob<'a> {
         }
         let fingerprint = self.fingerprint.or_else(|| self.best_fingerprint(slots))?;
         let (at, node) = self.next_segment(fingerprint, slots, locality)?;
+        let job = self.job;
+        let fits = |node: &FreeSlots| {
+            node.fingerprint == fingerprint && locality.meets_pin(job, node.node)
+        };
         let sharing: u32 = slots
             .iter()
-            .filter(|node| node.fingerprint == fingerprint)
+            .filter(|node| fits(node))
             .map(|node| node.free)
             .sum::<u32>()
             + self.single_slots;
@@ -122,7 +126,6 @@ impl<'a> OpenJob<'a> {
             next = self.segments.get(at).copied().filter(|&following| {
                 let kind = TaskKind::Segment(following);
                 let id = slots[node].node;
-                let fits = |other: &FreeSlots| other.fingerprint == fingerprint;
                 following == segment + 1 && self.failures.admit(kind, id, fits, slots)
             });
         }

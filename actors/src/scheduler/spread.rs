@@ -16,6 +16,7 @@ use super::facts::{Lease, LeaseFacts};
 use super::failures::Failures;
 use super::locality::Backlogged;
 use super::seen_jobs::SeenJobs;
+use crate::inventory::Inventories;
 use crate::ports::Times;
 
 /// A segment is not copied before it has taken this long: by the time a copy began, it would be over.
@@ -64,6 +65,7 @@ pub(super) fn steal(
     leases: &BTreeMap<Lease, LeaseFacts>,
     ended: &BTreeSet<Lease>,
     backlogged: &Backlogged,
+    inventories: &Inventories,
 ) -> Vec<Moved> {
     let mut runs = runs_of(state, leases, ended);
     runs.retain(|run| !run.waiting.is_empty() && !is_on_probation(state, run.job));
@@ -83,7 +85,7 @@ pub(super) fn steal(
         let tail = &run.waiting[kept..];
         let of_job = failures.entry(run.job.id);
         let of_job = of_job.or_insert_with(|| failures_of(run.job, seen, state));
-        let idle = find_idle(run.job, of_job, tail, slots, |node| {
+        let idle = find_idle(run.job, of_job, tail, slots, inventories, |node| {
             !backlogged.contains(&(node, run.job.id))
         });
         let Some(idle) = idle.and_then(|idle| slots.get_mut(idle)) else {
@@ -120,9 +122,11 @@ fn find_idle(
     failures: &Failures,
     tasks: &[Lease],
     slots: &[FreeSlots],
+    inventories: &Inventories,
     meant: impl Fn(NodeId) -> bool,
 ) -> Option<usize> {
-    let fits = |node: &FreeSlots| node.fits(job.fingerprint);
+    let fits =
+        |node: &FreeSlots| node.fits(job.fingerprint) && inventories.meets_pin(node.node, job);
     let is_idle = |node: &FreeSlots| node.free > 0 && fits(node) && meant(node.node);
     let may_have = |node: &FreeSlots| {
         let mut kinds = tasks.iter().map(|(task, _)| task.kind);
@@ -196,6 +200,7 @@ pub(super) fn copy_straggler(
     slots: &[FreeSlots],
     total: u32,
     leases: &BTreeMap<Lease, LeaseFacts>,
+    inventories: &Inventories,
     now: Instant,
 ) -> Option<Moved> {
     // Leases are in order of task, and a task has two at most.
@@ -224,7 +229,9 @@ pub(super) fn copy_straggler(
             return None;
         }
         let failures = failures_of(job, seen, state);
-        let idle = find_idle(job, &failures, &[lease], slots, |node| node != facts.node)?;
+        let idle = find_idle(job, &failures, &[lease], slots, inventories, |node| {
+            node != facts.node
+        })?;
         Some(Moved {
             releases: Vec::new(),
             grant: slots.get(idle)?.grant(job, vec![task.kind], true),

@@ -24,6 +24,7 @@
 //! | 17 | an output's key may name its subtitle file |
 //! | 18 | a batch skips the rows that inherit the nil render |
 //! | 19 | setbacks: waits for origins, free faults of nodes, one change of fingerprint; restarts count as losses, with backoff and probation |
+//! | 20 | a stage without tasks pins its job to a capability; a standalone task may have a plan |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

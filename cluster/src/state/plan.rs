@@ -62,6 +62,7 @@ pub(super) fn abandon(
 pub(super) fn start_over(job: &mut Job, editor: &mut JobEditor<'_>) {
     losses::withdraw(job, editor);
     withdraw(job, editor.level);
+    job.unpin_version();
     if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
         prepare.failures = 0;
         prepare.losses = 0;

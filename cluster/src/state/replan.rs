@@ -19,9 +19,11 @@ impl State {
         }
         if job.plan.is_none() {
             // It was to be prepared by nodes that are gone.
-            return match job.fingerprint.take() {
-                Some(_) => Outcome::Accepted,
-                None => Outcome::Rejected(Rejection::TaskNotOpen),
+            let was_pinned = job.unpin_version();
+            return if job.fingerprint.take().is_some() || was_pinned {
+                Outcome::Accepted
+            } else {
+                Outcome::Rejected(Rejection::TaskNotOpen)
             };
         }
         if editor.level > Level(5) {

@@ -94,7 +94,12 @@ fn is_fitting(output: &TaskOutput, job: &Job, kind: TaskKind, level: Level) -> b
         (TaskOutput::SpeechNeeded { chunks, .. }, TaskKind::Prepare) => {
             level > Level(10) && (1..=super::stages::MAX_STAGE_TASKS).contains(chunks)
         }
-        (TaskOutput::Deferred(stages), _) => level >= Level::STAGES && job.may_defer(kind, stages),
+        (TaskOutput::Deferred(stages), _) => {
+            level >= Level::STAGES && job.may_defer(kind, stages, level)
+        }
+        (TaskOutput::Planned { facts, .. }, TaskKind::Prepare) if level >= Level::PINS => {
+            super::plan::is_whole(facts, level)
+        }
         (output, TaskKind::Prepare) if job.kind.task_type().is_some() => {
             matches!(output, TaskOutput::Published { .. })
         }

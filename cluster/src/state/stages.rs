@@ -8,7 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::job::{Job, Task, TaskPhase, task_mut};
 use super::reopen::MAX_REOPENS;
-use crate::model::{Failure, Label, LogTime, ObjectRef, Stage, StageTask, TaskKind};
+use crate::model::{
+    Failure, Label, Level, LogTime, ObjectRef, Requirement, Stage, StageTask, TaskKind,
+};
 
 /// The most tasks in one stage.
 pub(super) const MAX_STAGE_TASKS: u32 = 20_000;
@@ -65,6 +67,26 @@ impl Job {
             .filter(|stage| stage.open > 0 && !stage.stage.takes_slot)
     }
 
+    /// What its prepare and segments need of a node: the requirement of its latest [`Stage::pin`].
+    #[doc(hidden)]
+    pub fn pin(&self) -> Option<&Requirement> {
+        self.stages.iter().rev().find_map(|own| own.stage.as_pin())
+    }
+
+    /// Whether it is pinned to a capability, but no node that has it has prepared it yet.
+    #[doc(hidden)]
+    pub fn seeks_capable_node(&self) -> bool {
+        self.pin().is_some_and(|pin| *pin == pin.of_any_version())
+    }
+
+    /// Lets any version of its pinned capability prepare it. Returns whether it was pinned to one.
+    pub(super) fn unpin_version(&mut self) -> bool {
+        let latest = self.stages.iter_mut().rfind(|own| own.stage.tasks == 0);
+        latest
+            .and_then(|own| own.stage.requirement.as_mut())
+            .is_some_and(|pin| std::mem::replace(pin, pin.of_any_version()) != *pin)
+    }
+
     /// The auxiliary tasks of all stages.
     pub fn auxiliary_tasks(&self) -> impl Iterator<Item = (TaskKind, &Task)> {
         let tasks = self.tasks.range(TaskKind::Transcribe(0)..);
@@ -119,19 +141,22 @@ impl Job {
             .any(|stage| stage.parent == parent && stage.open > 0)
     }
 
-    pub(super) fn may_defer(&self, parent: TaskKind, stages: &[Stage]) -> bool {
+    pub(super) fn may_defer(&self, parent: TaskKind, stages: &[Stage], level: Level) -> bool {
+        let may_pin = parent == TaskKind::Prepare && level >= Level::PINS;
         matches!(parent, TaskKind::Prepare | TaskKind::Audio | TaskKind::Join)
             && (1..=MAX_STAGES - self.stages.len()).contains(&stages.len())
-            && stages
-                .iter()
-                .all(|stage| (1..=MAX_STAGE_TASKS).contains(&stage.tasks))
+            && stages.iter().all(|stage| {
+                (1..=MAX_STAGE_TASKS).contains(&stage.tasks) || may_pin && stage.as_pin().is_some()
+            })
     }
 
     pub(super) fn defer(&mut self, parent: TaskKind, stages: Vec<Stage>) {
         let Some(task) = task_mut(&mut self.tasks, parent) else {
             return;
         };
-        task.phase = TaskPhase::Blocked;
+        if stages.iter().any(|stage| stage.tasks > 0) {
+            task.phase = TaskPhase::Blocked;
+        }
         // What prepare's stages have cached does not depend on how it read its sources.
         let no_cache = task.no_cache && parent != TaskKind::Prepare;
         let untried = Arc::new(Task {

@@ -1,8 +1,8 @@
 //! What the attempts of random histories report.
 
 use cluster::model::{
-    Artifact, FrameRange, FrameRate, Ingested, Label, Level, PlanFacts, Stage, TaskKind,
-    TaskOutput, TaskRef,
+    Artifact, FrameRange, FrameRate, Ingested, Label, Level, PlanFacts, Requirement, Stage,
+    TaskKind, TaskOutput, TaskRef,
 };
 
 use super::{Step, object};
@@ -31,6 +31,10 @@ impl Step {
                     Stage::new(Label::TRANSCRIBE, object, 1 + u32::from(self.pick[2] % 2));
                 stage.takes_slot = !from_cache;
                 TaskOutput::Deferred(vec![stage])
+            }
+            TaskKind::Prepare if level >= Level::PINS && self.spoil % 5 == 3 => {
+                let pin = Requirement::new("people", "pull it").of_version(self.pick[2] % 2);
+                TaskOutput::Deferred(vec![Stage::pin(Label::TRANSCRIBE, object, pin)])
             }
             TaskKind::Auxiliary(_) => TaskOutput::Auxiliary {
                 object,

@@ -22,7 +22,8 @@ pub(crate) fn awaits_provider(job: &Job) -> bool {
 
 /// Whether the job waits for a provider, or for a node with the voice or model that its plan needs.
 pub(crate) fn awaits_stage(job: &Job) -> bool {
-    let is_deferred = job.plan.is_none() && job.open_stages().next().is_some();
+    let is_deferred =
+        job.plan.is_none() && (job.seeks_capable_node() || job.open_stages().next().is_some());
     let is_idle = || job.auxiliary_tasks().all(|(_, task)| task.live.is_empty());
     awaits_provider(job) || (is_deferred && is_idle())
 }
@@ -30,6 +31,6 @@ pub(crate) fn awaits_stage(job: &Job) -> bool {
 /// Whether the job's provider stage is still to come. `false` if its request is not cached on this server.
 pub(crate) fn will_call_provider(edge: &Edge, job: &Job) -> bool {
     job.plan.is_none()
-        && job.stages.is_empty()
+        && job.stages.iter().all(|own| own.stage.tasks == 0)
         && edge.details.provider_characters(job.id).unwrap_or(0) > 0
 }

@@ -2,7 +2,9 @@
 
 use super::world::*;
 use crate::command::{Command, Round};
-use crate::model::{Cost, Day, Failure, JobStatus, Label, Level, Stage, TaskKind, TaskOutput};
+use crate::model::{
+    Cost, Day, Failure, JobStatus, Label, Level, Requirement, Stage, TaskKind, TaskOutput,
+};
 use crate::state::{TaskPhase, decode, encode};
 
 const WORK: Label = Label::new("work").unwrap();
@@ -55,6 +57,42 @@ fn a_task_runs_again_with_the_outputs_of_its_stages() {
         );
         world.do_task(parent);
     }
+}
+
+#[test]
+fn a_pin_lasts_until_a_replan_opens_it_to_any_version() {
+    let any = Requirement::new("people", "pull it");
+    let pin = |world: &mut World, version| {
+        let granted = world.grant(TaskKind::Prepare).unwrap();
+        let stage = Stage::pin(WORK, object("request"), any.of_version(version));
+        world
+            .report(&granted, Ok(TaskOutput::Deferred(vec![stage])))
+            .unwrap();
+        world.state = decode(&encode(&world.state).unwrap()).unwrap();
+    };
+    for is_planned in [false, true] {
+        let mut world = World::submitted();
+        pin(&mut world, 1);
+        pin(&mut world, 2);
+        if is_planned {
+            world.do_task(TaskKind::Prepare);
+        }
+        assert_eq!(world.job().pin(), Some(&any.of_version(2)));
+        let generation = world.job().generation;
+        world.apply(Command::Replan {
+            job: JOB,
+            generation,
+        });
+        assert_eq!(world.job().pin(), Some(&any));
+        assert_eq!(world.task(TaskKind::Prepare).phase, TaskPhase::Open);
+    }
+    let mut older = World::of_level(Level::FAULTS);
+    older.apply(Command::SubmitJob(submission(JOB)));
+    pin(&mut older, 1);
+    assert_eq!(
+        (older.job().pin(), older.task(TaskKind::Prepare).failures),
+        (None, 1)
+    );
 }
 
 #[test]
