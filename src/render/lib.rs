@@ -16,6 +16,8 @@ mod icc;
 pub mod image;
 mod jpeg;
 pub mod lut;
+#[doc(hidden)]
+pub mod matte;
 mod need;
 mod nested;
 pub mod occlusion;

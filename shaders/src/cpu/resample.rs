@@ -20,7 +20,8 @@ pub struct Axis {
 impl Axis {
     /// A filter with `count` outputs. `taps` gives an output's first input and the weights from there on. Inputs
     /// outside `first..=last` repeat the edge.
-    pub(crate) fn new<W: IntoIterator<Item = f64>>(
+    #[doc(hidden)]
+    pub fn new<W: IntoIterator<Item = f64>>(
         count: usize,
         (first, last): (i64, i64),
         taps: impl Fn(usize) -> (i64, W),

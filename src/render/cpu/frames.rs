@@ -59,7 +59,7 @@ impl Bitmap {
     }
 
     /// The given columns of every row.
-    pub(super) fn rows(&self, columns: Range<usize>) -> Rows {
+    pub(crate) fn rows(&self, columns: Range<usize>) -> Rows {
         let (width, height) = self.size();
         let unscaled = [
             Sampling::copy(columns.clone(), width),
@@ -104,7 +104,7 @@ pub(crate) fn sample_plane(plane: &Plane, [mut horizontal, vertical]: [Axis; 2])
     rows.resample(horizontal, vertical)
 }
 
-pub(super) fn rgba((width, height): (usize, usize), pixels: PlaneBuffer) -> Frame {
+pub(crate) fn rgba((width, height): (usize, usize), pixels: PlaneBuffer) -> Frame {
     let [width, height] = [width, height].map(|side| u32::try_from(side).unwrap_or(u32::MAX));
     Frame {
         width,
