@@ -96,6 +96,7 @@ pub(super) fn run(
     findings.push(check_speech(&settings)?);
     findings.extend(check_voices(&settings)?);
     findings.push(check_faces(&settings));
+    findings.push(check_people(&settings)?);
     findings.extend(check_sandbox(&settings)?);
     let healthy = findings.iter().all(|finding| finding.ok);
     let bench = || {
@@ -382,6 +383,31 @@ fn check_faces(settings: &Settings) -> Finding {
         },
         Err(reason) => warning("faces", reason),
     }
+}
+
+fn check_people(settings: &Settings) -> anyhow::Result<Finding> {
+    let files = match settings.people_model() {
+        Ok(Some(files)) => files,
+        Ok(None) => {
+            return Ok(Finding {
+                absent: true,
+                advice: Some("for `remove_background`, run `framelane models pull people`"),
+                ..found("people", "no model".to_owned())
+            });
+        }
+        Err(reason) => return Ok(warning("people", reason)),
+    };
+    let path = files.model.display().to_string();
+    let worker = crate::app::worker_settings(settings);
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    Ok(
+        match runtime.block_on(crate::worker::people::probe(Path::new(OWN), &worker)) {
+            Ok(_) => found("people", path),
+            Err(reason) => warning("people", reason),
+        },
+    )
 }
 
 fn check_yt_dlp(settings: &Settings) -> Finding {

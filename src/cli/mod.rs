@@ -235,6 +235,9 @@ struct WorkerCall {
     /// Enter the worker sandbox, print the active restrictions and exit.
     #[arg(long, conflicts_with = "fingerprint")]
     probe_sandbox: bool,
+    /// Run the model of `remove_background` once, print its digest and exit.
+    #[arg(long)]
+    probe_people: bool,
     /// Run the benchmark of `doctor --bench` and exit.
     #[arg(long)]
     bench: bool,
@@ -355,6 +358,8 @@ fn worker(call: WorkerCall) -> ExitCode {
         report(crate::worker::qualify::print().map(|()| ExitCode::SUCCESS))
     } else if call.bench {
         report(crate::worker::bench::print().map(|()| ExitCode::SUCCESS))
+    } else if call.probe_people {
+        report(crate::worker::people::print_digest().map(|()| ExitCode::SUCCESS))
     } else if call.probe_sandbox {
         report(crate::worker::probe_sandbox().map(|()| ExitCode::SUCCESS))
     } else {

@@ -57,6 +57,8 @@ pub(crate) struct CapabilitiesBody {
     speech_providers: Vec<String>,
     /// Whether a render node can detect faces, for `"focus": "face"`.
     faces: bool,
+    /// Whether a render node can cut people out, for `remove_background`.
+    people: bool,
     /// Request limits.
     limits: LimitsBody,
 }
@@ -147,6 +149,7 @@ pub(crate) async fn capabilities(
         voices: offers.voices(),
         speech_providers: offers.providers(None),
         faces: offers.has(&Capability::Faces),
+        people: offers.has(&Capability::People),
         limits: LimitsBody {
             body_bytes: limits.body_bytes,
             elements: limits.composition.elements,

@@ -124,6 +124,7 @@ impl Edge {
             match capability {
                 Capability::Transcription => self.require_level("transcribe speech", Level(11))?,
                 Capability::Faces => self.require_level("detect faces", Level::STAGES)?,
+                Capability::People => self.require_level("remove a background", Level::PINS)?,
                 _ => self.require_level("synthesise speech", Level::STAGES)?,
             }
         }

@@ -36,6 +36,7 @@ use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
 use crate::timeline::{FrameLayout, Timeline};
+use framelane_model::capability::Capability;
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
@@ -229,6 +230,21 @@ pub(super) async fn respond(
     let as_json = with_layout || prefers_json(accepted());
     let as_jpeg = composition.output_format == Container::Jpg
         || accepted().any(|accept| accept.contains("image/jpeg") && !accept.contains("image/png"));
+    // Without the other models, a preview falls back to estimates.
+    if let Some(element) = composition.first_cutout()
+        && !edge.recent_offers().await.has(&Capability::People)
+    {
+        let needed = [(
+            Capability::People,
+            format!("{}.remove_background", element.path()),
+        )];
+        let missing = edge
+            .missing_capabilities(&workspace, &needed.into())
+            .await?;
+        if !missing.is_empty() {
+            return Err(ApiError::validation(expanded.blame(missing)));
+        }
+    }
     let assets = assets(edge, &workspace, &composition)?;
     let ready = edge.ready_assets(&workspace);
     let length = |url: &str| ready.probe(url)?.duration;

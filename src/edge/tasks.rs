@@ -1,4 +1,4 @@
-//! `/v1/tasks`: transcription and synthesis. They are jobs like renders, and share their routes' logic.
+//! `/v1/tasks`: transcription, synthesis and background removal. They are jobs like renders, and share their routes' logic.
 
 use axum::Json;
 use axum::body::Bytes;
@@ -8,11 +8,13 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use cluster::model::{JobId, Label, TaskId};
 use cluster::state::{Job, JobClass};
+use framelane_model::capability::REMOVE_BACKGROUND;
 use framelane_model::speech::{SPEAK, Transcript};
 
 use crate::body::{DownloadBody, RenderBody, RenderListBody};
 use crate::composition::{
-    self, Dialect, Violation, ViolationCode, validate_speak, validate_transcription,
+    self, Dialect, Violation, ViolationCode, validate_remove_background, validate_speak,
+    validate_transcription,
 };
 use crate::context::Edge;
 use crate::creation::Creation;
@@ -117,6 +119,28 @@ pub(crate) async fn speak(
     create(&edge, request, SPEAK, validate_speak).await
 }
 
+/// Remove the background behind people.
+///
+/// Returns 202 with a task. Its output has the source's size: a PNG for a still image, and otherwise a WebM with alpha and
+/// audio.
+#[utoipa::path(post, path = "/v1/tasks/remove-background", tag = "tasks", operation_id = "create_background_removal",
+    params(("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
+        description = "1 to 255 printable ASCII characters; valid for 24 hours")),
+    request_body(content = crate::openapi::BackgroundRemovalRequest, content_type = "application/json"),
+    responses(Created))]
+pub(crate) async fn remove_background(
+    State(edge): State<Edge>,
+    request: Request,
+) -> Result<Response, ApiError> {
+    create(
+        &edge,
+        request,
+        REMOVE_BACKGROUND,
+        validate_remove_background,
+    )
+    .await
+}
+
 /// Creates a task from the composition that `validate` makes of its request.
 async fn create(
     edge: &Edge,
@@ -147,15 +171,11 @@ async fn create(
 /// The other task types of the hosted API.
 pub(crate) async fn unsupported(request: Request) -> ApiError {
     let name = request.uri().path().rsplit('/').next().unwrap_or_default();
-    let remedy = match name {
-        "remove-background" => {
-            "make a matte video with another tool, and use it as the clip's mask with mask_mode \"luminance\""
-        }
-        _ => "use transcribe or speak",
-    };
     violation(
         "task_type",
-        format!("the task type {name} is not supported; {remedy}"),
+        format!(
+            "the task type {name} is not supported; use transcribe, speak or remove-background"
+        ),
     )
 }
 
@@ -172,6 +192,9 @@ fn violation(path: &str, message: String) -> ApiError {
 fn as_of_task(text: &mut String) {
     let own = text.split("; use an element").next().unwrap_or_default();
     *text = own
+        .trim_end_matches("; set width and height")
+        .replace("format_source", "source_url")
+        .replace("elements[0].remove_background", "task_type")
         .replace("elements[1].transcript_source", "source_url")
         .replace("elements[0].speech.", "")
         .replace("elements[0].speech", "provider")
@@ -210,7 +233,7 @@ impl RenderBody {
         ("limit" = Option<usize>, Query, minimum = 1, maximum = 100, description = "Page size; default 20"),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
         ("status" = Option<String>, Query, description = "Only tasks with this status; `ingesting` is accepted and matches none"),
-        ("type" = Option<String>, Query, description = "Only tasks of this type: `transcribe` or `speak`"),
+        ("type" = Option<String>, Query, description = "Only tasks of this type: `transcribe`, `speak` or `remove_background`"),
     ),
     responses(
         (status = 200, body = RenderListBody, description = "A page of tasks"),
@@ -321,8 +344,8 @@ pub(crate) async fn purge(
 
 /// Download a task's result.
 ///
-/// The output, which is the JSON of a transcription or the WAV file of speech, is a redirect to a signed URL. The words in
-/// other formats are returned directly.
+/// The output, which is the JSON of a transcription, the WAV file of speech or the cutout, is a redirect to a signed URL. The
+/// words in other formats are returned directly.
 #[utoipa::path(get, path = "/v1/tasks/{id}/download", tag = "tasks", operation_id = "download_task",
     params(
         ("id" = String, Path, description = "Task ID"),
@@ -341,7 +364,10 @@ pub(crate) async fn download(
     OwnTask(job): OwnTask,
     params: Params,
 ) -> Result<Response, ApiError> {
-    let params = params.only(&["format", "redirect"])?;
+    let params = match job.kind.task_type() {
+        Some(REMOVE_BACKGROUND) => params.only(&["redirect"])?,
+        _ => params.only(&["format", "redirect"])?,
+    };
     let format = params.choice("format", &["json", "srt", "vtt"].map(|name| (name, name)))?;
     let converted =
         format.filter(|format| *format != "json" || job.kind.task_type() == Some(SPEAK));

@@ -30,6 +30,7 @@ fn sections() -> BTreeMap<String, &'static str> {
         ("speech".to_owned(), include_str!("../../docs/speech.md")),
         ("voices".to_owned(), include_str!("../../docs/voices.md")),
         ("faces".to_owned(), include_str!("../../docs/faces.md")),
+        ("people".to_owned(), include_str!("../../docs/people.md")),
         ("models".to_owned(), include_str!("../../docs/models.md")),
         ("errors".to_owned(), include_str!("../../docs/errors.md")),
     ]);

@@ -2,10 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use framelane_types::Requirement;
+use framelane_types::{Label, Requirement};
 use serde_json::Value;
 
 use crate::composition::{Composition, Element};
+use crate::output::Holds;
+
+/// The task type, and the label of the pin, of background removal.
+#[doc(hidden)]
+pub const REMOVE_BACKGROUND: Label = Label::new("remove_background").expect("a valid label");
 
 /// Something that only some nodes can do.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,6 +24,8 @@ pub enum Capability {
     Provider(String),
     /// Face detection.
     Faces,
+    /// Background removal.
+    People,
 }
 
 impl Capability {
@@ -35,6 +42,7 @@ impl Capability {
         match self {
             Self::Transcription => Requirement::SPEECH.to_owned(),
             Self::Faces => "faces".to_owned(),
+            Self::People => "people".to_owned(),
             Self::Voice(None) => "voice".to_owned(),
             Self::Voice(Some(name)) => format!("{}{name}", Self::VOICES),
             Self::Provider(name) => format!("provider:{name}"),
@@ -52,6 +60,7 @@ impl Capability {
         match self {
             Self::Transcription => pull("can transcribe speech", "base"),
             Self::Faces => pull("can detect faces", "faces"),
+            Self::People => pull("can remove backgrounds", "people"),
             Self::Voice(None) => pull("has a voice", "af_heart"),
             Self::Voice(Some(name)) => pull(&format!("has the voice {name:?}"), "VOICE"),
             Self::Provider(name) => format!(
@@ -150,6 +159,17 @@ impl Composition {
         for element in self.reframed() {
             add(Capability::Faces, element, "focus");
         }
+        if let Some(element) = self.first_cutout() {
+            add(Capability::People, element, "remove_background");
+        }
         needed
+    }
+
+    /// The first element with `remove_background` that the output can show.
+    pub fn first_cutout(&self) -> Option<&Element> {
+        let is_shown = self.output_format.facts().holds != Holds::Sound;
+        self.elements
+            .iter()
+            .find(|element| is_shown && element.removes_background() && element.is_visible())
     }
 }

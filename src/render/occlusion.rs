@@ -23,7 +23,9 @@ pub fn covering_videos(scene: &Scene) -> impl Iterator<Item = (usize, &Layer)> {
         .enumerate()
         .rev()
         .filter_map(|(index, node)| match node {
-            Node::Layer(layer) if matches!(layer.content, Content::Video { .. }) => {
+            Node::Layer(layer)
+                if matches!(layer.content, Content::Video { .. }) && !layer.removes_background =>
+            {
                 // Coverage does not depend on the resolution.
                 let stand_in = Picture::new(0, rgba_frame(1, 1, vec![255; 4]), layer.area);
                 let draw = graph::draw(scene, layer, 0, &stand_in, canvas(scene));

@@ -74,6 +74,7 @@ pub fn base(scene: &Scene, planes: impl Fn(Digest) -> Option<(u32, u32)>) -> Opt
         layer.opacity >= 1.0
             && layer.blend == Blend::NONE
             && layer.passes.is_empty()
+            && !layer.removes_background
             && layer.camera == Camera::STILL
             && layer.decoration.is_none()
             && layer.distortion.is_none()
@@ -139,6 +140,11 @@ mod tests {
             let mixed = Layer { blend, ..whole() };
             assert_eq!(found(10, vec![mixed], Some((20, 10))), is_base);
         }
+        let cutout = Layer {
+            removes_background: true,
+            ..whole()
+        };
+        assert_eq!(found(10, vec![whole(), cutout], Some((20, 10))), Some(0));
         let faint = vec![whole(), clip(0.0, 0.5)];
         assert_eq!(found(10, faint, Some((20, 10))), Some(0));
     }

@@ -35,7 +35,7 @@ const LARGEST: usize = 60 << 20;
 #[derive(Debug, Clone)]
 pub(crate) struct OwnPreviews(pub(crate) Arc<Previews>);
 
-/// Draws previews on this process's node while that takes work, and otherwise on another render node.
+/// Draws previews on this process's node while that takes work and has their model, and otherwise on another render node.
 #[derive(Debug, Clone)]
 pub(crate) struct RelayedPreviews {
     pub(crate) own: Option<(OwnPreviews, NodeId)>,
@@ -75,6 +75,7 @@ impl RelayedPreviews {
         offload(async move {
             if let Some((own, node)) = &way.own
                 && takes_work(&way.log, *node)
+                && own.0.can_draw(&request)
             {
                 return own.0.draw_with_late(request, late).await;
             }

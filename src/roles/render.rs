@@ -14,7 +14,7 @@ use std::sync::Arc;
 use actors::{NodeConfig, Timings, WorkerCommand};
 use anyhow::Context;
 use cluster::coordinator::Identity;
-use cluster::model::{LogTime, NodeInfo, NodeState, Roles};
+use cluster::model::{Digest, LogTime, NodeInfo, NodeState, Roles};
 
 use self::golden::GoldenWorker;
 use self::shared_self_test::SharedSelfTest;
@@ -27,13 +27,13 @@ use crate::store::fetch::{FetchLimits, Fetcher, Guard, YtDlp};
 use crate::store::source_cache::{Bounds, SourceCache};
 use crate::store::{Marks, ObjectStore};
 use crate::telemetry::metrics;
-use crate::worker::NodeCodecs;
 use crate::worker::fingerprint::{Examination, InstalledLibraries, RenderFacts};
 use crate::worker::host::{
     Host, HostSettings, LocalVoices, Previews, SOURCES_AT_ONCE, SegmentCache, SpeechEngine, Voices,
 };
 use crate::worker::scratch::Scratch;
 use crate::worker::settings::WorkerSettings;
+use crate::worker::{NodeCodecs, people};
 
 pub use remote_leader::{Places, RemoteLeader};
 pub(crate) use workers::{adopt_facts, seed_registry, settings as worker_settings};
@@ -56,6 +56,7 @@ pub(crate) struct Workers {
     slots: u32,
     speech: Option<SpeechEngine>,
     voices: Voices,
+    people_model: Option<Digest>,
     libraries: Arc<InstalledLibraries>,
 }
 
@@ -104,9 +105,11 @@ impl Workers {
                 ..
             },
             (),
+            people_model,
         ) = tokio::try_join!(
             ask_facts(&program, &worker),
             workers::check_sandbox(&program, &worker),
+            async { Ok(people::probe(&program, &worker).await) },
         )?;
         workers::save_registry(&worker);
         adopt_facts(&mut worker, settings, &facts);
@@ -134,6 +137,8 @@ impl Workers {
         let (voices, problems) = super::voices::check(&settings).await;
         facts.warnings.extend(problems);
         facts.warnings.extend(settings.face_model().err());
+        facts.warnings.extend(settings.people_model().err());
+        facts.warnings.extend(people_model.clone().err());
         let engine_memory = speech.as_ref().map(SpeechEngine::memory);
         let engine_memory = engine_memory.max(voices.local.as_ref().map(LocalVoices::memory));
         facts
@@ -149,6 +154,7 @@ impl Workers {
             slots: settings.slot_count(),
             speech,
             voices,
+            people_model: people_model.unwrap_or_default(),
             facts,
             codecs,
             missing_encoders,
@@ -215,7 +221,8 @@ impl Workers {
         .with_workers_on_demand(self.settings.is_one_shot)
         .with_speech(self.speech)
         .with_voices(self.voices)
-        .with_faces(self.settings.faces.as_ref());
+        .with_faces(self.settings.faces.as_ref())
+        .with_people(self.people_model);
         // Previews and probes use no hardware codec, and must work while the card has no free session.
         let previewer = WorkerSettings {
             codecs: CodecSelection::default(),

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
-use crate::worker::FaceModel;
+use crate::worker::OnnxModel;
 
-/// The runtime of voices and face detection.
+/// The runtime of voices, face detection and background removal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -55,18 +55,27 @@ impl Models {
 
 impl Settings {
     /// The files of face detection, or why its model cannot run. `None`: the model is not pulled.
-    pub(crate) fn face_model(&self) -> Result<Option<FaceModel>, String> {
+    pub(crate) fn face_model(&self) -> Result<Option<OnnxModel>, String> {
+        self.onnx_model(OnnxModel::FACES, "detect faces")
+    }
+
+    /// The same for background removal.
+    pub(crate) fn people_model(&self) -> Result<Option<OnnxModel>, String> {
+        self.onnx_model(OnnxModel::PEOPLE, "remove backgrounds")
+    }
+
+    fn onnx_model(&self, file: &str, ability: &str) -> Result<Option<OnnxModel>, String> {
         let model = self
             .speech
             .directory()
-            .map(|directory| directory.join(FaceModel::FILE));
+            .map(|directory| directory.join(file));
         let Some(Ok(model)) = model.map(|model| model.canonicalize()) else {
             return Ok(None);
         };
-        let failed = |reason| format!("this node cannot detect faces: {reason}");
+        let failed = |reason| format!("this node cannot {ability}: {reason}");
         std::fs::File::open(&model)
             .map_err(|error| failed(format!("`{}`: {error}", model.display())))?;
         let runtime = self.models.runtime_file().map_err(failed)?;
-        Ok(Some(FaceModel { runtime, model }))
+        Ok(Some(OnnxModel { runtime, model }))
     }
 }

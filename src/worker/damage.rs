@@ -1,5 +1,5 @@
-//! What of the sources turned out to be damaged while segments and sound were made. Their files carry it to the join,
-//! which makes warnings of it.
+//! What of the sources turned out to be damaged, or to have no clear matte, while segments and sound were made. Their files
+//! carry it to the join, which makes warnings of it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,13 +19,21 @@ const ELEMENTS: usize = 100;
 const TOGETHER: i64 = 200_000_000;
 const NAME: Name = *b"framelane damage";
 
-/// Spans of the output, in nanoseconds, in which an element shows or plays damaged media.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Damage(BTreeMap<usize, Vec<(i64, i64)>>);
+pub(super) struct Damage {
+    /// Where an element shows or plays damaged media.
+    damaged: Spans,
+    /// Where `remove_background` has no clear result.
+    uncertain: Spans,
+}
 
-impl Damage {
+/// Spans of the output, in nanoseconds, by element.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Spans(BTreeMap<usize, Vec<(i64, i64)>>);
+
+impl Spans {
     /// Adds a span of an element, which begins no earlier than those before it.
-    pub(super) fn add(&mut self, element: usize, from: i64, to: i64) {
+    fn add(&mut self, element: usize, from: i64, to: i64) {
         if self.0.len() >= ELEMENTS && !self.0.contains_key(&element) {
             return;
         }
@@ -40,7 +48,7 @@ impl Damage {
     }
 
     /// Adds all of another, which lies later.
-    pub(super) fn extend(&mut self, later: &Self) {
+    fn extend(&mut self, later: &Self) {
         for (element, spans) in &later.0 {
             for &(from, to) in spans {
                 self.add(*element, from, to);
@@ -48,8 +56,7 @@ impl Damage {
         }
     }
 
-    /// The damage of a duplicate segment that is `frames` later.
-    pub(super) fn moved(&self, plan: &Plan, frames: u64) -> Self {
+    fn moved(&self, plan: &Plan, frames: u64) -> Self {
         let rate = plan.timeline.composition.frame_rate;
         // Spans are whole frames, rounded down to nanoseconds.
         let frame = |nanos: i64| MediaTime::from_nanos(nanos.saturating_add(1)).frame_at(rate);
@@ -73,9 +80,44 @@ impl Damage {
         moved
     }
 
-    /// Writes it at the end of a file of boxes, unless nothing is damaged.
+    fn iter(&self) -> impl Iterator<Item = (usize, (i64, i64))> {
+        let elements = self.0.iter();
+        elements.flat_map(|(element, spans)| spans.iter().map(|span| (*element, *span)))
+    }
+}
+
+impl Damage {
+    /// Adds a damaged span of an element, which begins no earlier than those before it.
+    pub(super) fn add(&mut self, element: usize, from: i64, to: i64) {
+        self.damaged.add(element, from, to);
+    }
+
+    /// The same for one with an uncertain matte.
+    pub(super) fn add_uncertain(&mut self, element: usize, from: i64, to: i64) {
+        self.uncertain.add(element, from, to);
+    }
+
+    pub(super) fn is_damaged(&self) -> bool {
+        !self.damaged.0.is_empty()
+    }
+
+    /// Adds all of another, which lies later.
+    pub(super) fn extend(&mut self, later: &Self) {
+        self.damaged.extend(&later.damaged);
+        self.uncertain.extend(&later.uncertain);
+    }
+
+    /// That of a duplicate segment that is `frames` later.
+    pub(super) fn moved(&self, plan: &Plan, frames: u64) -> Self {
+        Self {
+            damaged: self.damaged.moved(plan, frames),
+            uncertain: self.uncertain.moved(plan, frames),
+        }
+    }
+
+    /// Writes it at the end of a file of boxes, unless it is empty.
     pub(super) fn append_to(&self, file: &Path) -> std::io::Result<()> {
-        if self.0.is_empty() {
+        if *self == Self::default() {
             return Ok(());
         }
         carried::append(file, &NAME, &serde_json::to_vec(self)?)
@@ -91,12 +133,21 @@ impl Damage {
 
     /// One warning for each span.
     pub(super) fn warnings<'a>(&self, path_of: impl Fn(usize) -> &'a str + Copy) -> Vec<Warning> {
-        let spans = self.0.iter().flat_map(|(element, spans)| {
-            spans.iter().map(move |&(from, to)| {
-                let message =
-                    "the source is damaged in this time range; the decodable part is used";
-                Warning::of(path_of(*element), WarningCode::SourceDamaged, message)
-                    .between(seconds(from), seconds(to))
+        let kinds = [
+            (
+                &self.damaged,
+                WarningCode::SourceDamaged,
+                "the source is damaged in this time range; the decodable part is used",
+            ),
+            (
+                &self.uncertain,
+                WarningCode::BackgroundUncertain,
+                "remove_background found nobody, or no clear outline, in this time range; it is for people near the camera",
+            ),
+        ];
+        let spans = kinds.into_iter().flat_map(|(spans, code, message)| {
+            spans.iter().map(move |(element, (from, to))| {
+                Warning::of(path_of(element), code, message).between(seconds(from), seconds(to))
             })
         });
         spans.collect()

@@ -35,8 +35,11 @@ mod late;
 mod loudness;
 mod memory;
 mod node_codecs;
+mod onnx;
 pub mod order;
 mod peak_memory;
+#[doc(hidden)]
+pub mod people;
 mod prepare;
 mod preview;
 pub mod program;
@@ -65,11 +68,11 @@ use framelane_telemetry as telemetry;
 
 #[doc(hidden)]
 pub use difference::Difference;
-#[doc(hidden)]
-pub use face_detector::FaceModel;
 pub use host::{Bucket, Host, HostSettings, Transfers};
 #[doc(hidden)]
 pub use node_codecs::NodeCodecs;
+#[doc(hidden)]
+pub use onnx::OnnxModel;
 pub use settings::WorkerSettings;
 pub use stages::StageTimes;
 

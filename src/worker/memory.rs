@@ -2,12 +2,13 @@
 //! decoded stills, half for videos that are read, a quarter for what is drawn. A frame seldom needs all of that, and the
 //! encoder and the program get what is left.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::model::Failure;
 
 use super::failure;
 use crate::render::graph::{Draw, Source};
+use crate::render::matte::Estimate;
 use crate::render::occlusion::is_opaque;
 use crate::render::{Graph, Picture};
 use crate::scene::{Content, Layer};
@@ -15,6 +16,9 @@ use crate::timeline::Timeline;
 
 /// Bytes of a pixel of a video that is read: a decoder keeps about a dozen pictures, and some are decoded ahead.
 const DECODER: u64 = 24;
+
+/// The model's session, and the planes of one matte while it is computed.
+const MATTE_WORK: u64 = 64 << 20;
 
 /// Bytes that a worker may have; 0: any number.
 #[derive(Debug, Clone, Copy)]
@@ -70,6 +74,8 @@ impl Budget {
             ));
         }
         let mut open = BTreeMap::new();
+        let mut cutouts = BTreeMap::new();
+        let mut estimates = BTreeSet::new();
         for &(layer, element) in layers {
             let (Content::Video { .. }, Some(element)) = (layer.content, element) else {
                 continue;
@@ -78,11 +84,19 @@ impl Budget {
             if let Some(video) = video.and_then(|(_, info)| info.video.as_ref()) {
                 let pixels = u64::from(video.coded_width) * u64::from(video.coded_height);
                 open.insert(element, pixels * DECODER);
+                if layer.removes_background {
+                    let shown = layer.earlier.iter().chain([&layer.content]);
+                    cutouts.extend(shown.map(|content| (content, 4 * pixels)));
+                    estimates.extend(layer.reads());
+                }
             }
         }
-        let (bytes, most) = (open.values().sum(), self.0 / 2);
+        let work = if cutouts.is_empty() { 0 } else { MATTE_WORK };
+        let mattes =
+            work + estimates.len() as u64 * Estimate::BYTES + cutouts.values().sum::<u64>();
+        let (bytes, most) = (open.values().sum::<u64>() + mattes, self.0 / 2);
         // One by itself has the decoder's own limits.
-        if self.0 == 0 || bytes <= most || open.len() < 2 {
+        if self.0 == 0 || bytes <= most || open.len() < 2 && cutouts.len() < 2 {
             return Ok(());
         }
         let elements: Vec<usize> = open.into_keys().collect();

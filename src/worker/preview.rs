@@ -8,7 +8,6 @@ use std::thread;
 use cluster::model::{Failure, FrameIndex};
 
 use super::child::Run;
-use super::damage::Damage;
 use super::frames::FrameDigests;
 use super::order::{Made, PreviewOrder};
 use super::prepare::{Known, probe_all, resolve};
@@ -148,7 +147,7 @@ pub(super) fn preview(
             break;
         }
         let (frame, damage) = match stepped.take() {
-            Some(frame) => (frame, Damage::default()),
+            Some(drawn) => drawn,
             None => draw(number)?,
         };
         warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));

@@ -78,7 +78,10 @@ pub struct WorkerSettings {
     pub fonts: Option<PathBuf>,
     /// The files of face detection, if the node has them.
     #[doc(hidden)]
-    pub faces: Option<super::FaceModel>,
+    pub faces: Option<super::OnnxModel>,
+    /// Those of background removal.
+    #[doc(hidden)]
+    pub people: Option<super::OnnxModel>,
     /// The node and its data end with one CLI command, so nothing compares its fingerprint or downloads its thumbnails.
     #[doc(hidden)]
     pub is_one_shot: bool,
@@ -101,6 +104,7 @@ impl Default for WorkerSettings {
             registry: None,
             fonts: None,
             faces: None,
+            people: None,
             is_one_shot: false,
         }
     }
@@ -136,7 +140,7 @@ impl WorkerSettings {
         // Without this each thread reserves 64 MiB for allocations of its own, which count against
         // the limit of address space.
         variables.push(("MALLOC_ARENA_MAX".to_owned(), "2".to_owned()));
-        if self.faces.is_some() {
+        if self.faces.is_some() || self.people.is_some() {
             variables.push((NO_TELEMETRY.0.to_owned(), NO_TELEMETRY.1.to_owned()));
         }
         if self.uses_cuda() {
@@ -252,6 +256,7 @@ impl WorkerSettings {
             readable: self
                 .faces
                 .iter()
+                .chain(&self.people)
                 .flat_map(|files| [files.runtime.clone(), files.model.clone()])
                 .collect(),
         }

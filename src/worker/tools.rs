@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::model::{Digest, Failure};
+use framelane_model::capability::Capability;
 use framelane_model::faces::Analysis;
 use sha2::{Digest as _, Sha256};
 
@@ -17,6 +18,7 @@ use super::caches::WorkspaceCaches;
 use super::child::Run;
 use super::memory::Budget;
 use super::order::{self, Order};
+use super::people::Segmenter;
 use super::settings::WorkerSettings;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
 use crate::composition::{
@@ -38,6 +40,7 @@ pub(super) struct Tools {
     /// The machine's fonts alone: what a composition brings along must not reach the next one.
     text: Option<Arc<TextEngine>>,
     compositor: Option<Box<dyn Compositor>>,
+    segmenter: Option<Segmenter>,
     /// What sources are, those that were asked for last at the end: clients ask for many previews of one.
     probed: VecDeque<(Digest, SourceKind, MediaInfo)>,
     pub(super) caches: WorkspaceCaches,
@@ -74,6 +77,7 @@ impl Tools {
             engine,
             text: None,
             compositor: None,
+            segmenter: None,
             probed: VecDeque::new(),
             caches: WorkspaceCaches::default(),
             still_faces: BTreeMap::new(),
@@ -212,6 +216,16 @@ impl Tools {
             (None, None) => self.backend().open(&self.settings.adapter, memory)?,
         };
         Ok(self.compositor.insert(compositor).as_mut())
+    }
+
+    /// Runs the model of `remove_background`.
+    pub(super) fn find_people(&mut self, rgb: Vec<f32>) -> anyhow::Result<Vec<f32>> {
+        let segmenter = match (&mut self.segmenter, &self.settings.people) {
+            (Some(loaded), _) => loaded,
+            (empty, Some(files)) => empty.insert(Segmenter::load(files)?),
+            (None, None) => anyhow::bail!(Capability::People.advice()),
+        };
+        segmenter.infer(rgb)
     }
 
     /// The GPU traffic since the previous call.

@@ -21,7 +21,7 @@ use super::ConfigFlags;
 
 const PIPER: &str = "rhasspy/piper-voices";
 const KOKORO: &str = "onnx-community/Kokoro-82M-v1.0-ONNX";
-const YUNET: &str = crate::worker::FaceModel::FILE;
+const YUNET: &str = crate::worker::OnnxModel::FACES;
 pub(super) const YUNET_SHA256: &str =
     "8f2383e4dd3cfbb4553ea8718107fc0423210dc964f9f4280604804ed2552fa4";
 

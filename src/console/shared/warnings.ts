@@ -56,6 +56,7 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["speech_unreadable", "warning"],
   ["word_times_estimated", "warning"],
   ["no_faces", "warning"],
+  ["background_uncertain", "warning"],
   ["faces_pending", "note"],
   ["speech_pending", "note"],
   ["speech_incomplete", "warning"],

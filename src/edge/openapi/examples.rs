@@ -41,7 +41,7 @@ pub(super) fn add(operation: &mut Value) {
             },
         }),
         "create_import" => json!({"direct_url": {"url": CLIP}}),
-        "create_probe" => json!({"direct_url": {"source_url": CLIP}}),
+        "create_probe" | "create_background_removal" => json!({"direct_url": {"source_url": CLIP}}),
         "create_speech" => json!({"default_voice": {"text": "Welcome home."}}),
         "create_transcription" => json!({"direct_url": {"source_url": CLIP, "language": "en"}}),
         "create_webhook" => json!({

@@ -54,6 +54,10 @@ pub(crate) struct TranscriptionRequest {}
 #[derive(Debug, Deserialize, ToSchema)]
 pub(crate) struct SpeakRequest {}
 
+/// Stands for the schema of a request to remove a background.
+#[derive(Debug, Deserialize, ToSchema)]
+pub(crate) struct BackgroundRemovalRequest {}
+
 /// Stands for the schema of a webhook's request.
 #[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = WebhookRequest)]

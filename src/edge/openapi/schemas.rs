@@ -42,6 +42,7 @@ pub(super) fn complete(schemas: &mut Value) {
     schemas["UploadRequest"] = upload;
     schemas["ImportRequest"] = import;
     schemas["ProbeRequest"] = probe_schema();
+    schemas["BackgroundRemovalRequest"] = crate::composition::remove_background_schema();
     schemas["SpeakRequest"] = crate::composition::speak_schema();
     schemas["TranscriptionRequest"] = crate::composition::transcribe_schema();
     schemas["WebhookRequest"] = webhook_schema();

@@ -10,7 +10,7 @@ use cluster::model::{
     Origin, Submission,
 };
 use cluster::state::Job;
-use framelane_model::capability::Capability;
+use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};
@@ -134,7 +134,7 @@ impl Edge {
                 .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
             warnings: [expanded.warnings(), &warnings].concat(),
             public_url: base,
-            is_transcription: task_type.is_some(),
+            is_transcription: task_type.is_some_and(|task_type| task_type != REMOVE_BACKGROUND),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
         };
         let outline = self.ready_assets(workspace).outline(&request.composition);
@@ -149,7 +149,10 @@ impl Edge {
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
             task_type,
-            bytes: request.to_bytes(),
+            bytes: match task_type {
+Some(REMOVE_BACKGROUND) => request.to_bytes_accepting_image(),
+_ => request.to_bytes(),
+},
             accepted: AcceptedRequest::new(request, outline.ok_or_else(ApiError::internal)?),
         })
     }
@@ -207,6 +210,10 @@ pub(crate) async fn admit(
     }
     if task_type.is_some_and(|task_type| task_type != Label::TRANSCRIBE) {
         edge.require_level("create the task", Level::STAGES)?;
+    }
+    if capabilities.contains_key(&Capability::People) {
+        // Also for a row, which is not checked above.
+        edge.require_level("remove a background", Level::PINS)?;
     }
     if has_subtitle_file {
         edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;

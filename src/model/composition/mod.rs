@@ -37,9 +37,7 @@ pub use check::{
     validate_webhook,
 };
 #[doc(hidden)]
-pub use check::{validate_request, validate_speak};
-#[doc(hidden)]
-pub use contract::SpeakRequest;
+pub use check::{validate_remove_background, validate_request, validate_speak};
 pub use contract::{
     Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
     Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,
@@ -56,6 +54,8 @@ pub use contract::{
 };
 #[doc(hidden)]
 pub use contract::{OffsetRotate, Vertex};
+#[doc(hidden)]
+pub use contract::{RemoveBackgroundRequest, SpeakRequest};
 pub(crate) use contract::{added, flex};
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
@@ -78,9 +78,9 @@ pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
 pub(crate) use schema::SCHEMA_FIELD;
-#[doc(hidden)]
-pub use schema::speak_schema;
 pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
+#[doc(hidden)]
+pub use schema::{remove_background_schema, speak_schema};
 pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};

@@ -142,6 +142,11 @@ pub fn speak_schema() -> Value {
     request_schema::<super::SpeakRequest>()
 }
 
+/// The body of `POST /v1/tasks/remove-background`.
+pub fn remove_background_schema() -> Value {
+    request_schema::<super::RemoveBackgroundRequest>()
+}
+
 /// The bodies of `POST /v1/uploads` and `POST /v1/imports`.
 pub fn request_schemas() -> (Value, Value) {
     (

@@ -235,6 +235,9 @@ warning_codes! {
         NoFaces = "no_faces", Warning,
             cause: "`\"focus\": \"face\"` found no face, so the crop is centred",
             remedy: "Check the trim and `crop_*`, or set a point";
+        BackgroundUncertain = "background_uncertain", Warning,
+            cause: "[`remove_background`](people.md) found nobody, or no clear outline, in most frames of this time range",
+            remedy: "Look at the output; use footage of people near the camera, a green screen or a matte";
         FacesPending = "faces_pending", Note,
             cause: "A preview centres a source whose [faces](faces.md) are not analysed yet",
             remedy: "Render once";

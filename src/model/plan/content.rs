@@ -36,6 +36,7 @@ pub struct ContentHasher {
     sources: Vec<Digest>,
     /// Each text's style and font file, by the name that scenes use.
     texts: BTreeMap<Digest, Digest>,
+    people_model: Option<Digest>,
 }
 
 impl ContentHasher {
@@ -63,8 +64,19 @@ impl ContentHasher {
         Some(Self {
             sources: timeline.sources.iter().map(digest).collect::<Option<_>>()?,
             texts: texts.collect::<Option<_>>()?,
+            people_model: None,
             plan,
         })
+    }
+
+    /// The same on a node with this model for `remove_background`. Only the segments that use it depend on it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_people_model(self, people_model: Option<Digest>) -> Self {
+        Self {
+            people_model,
+            ..self
+        }
     }
 
     /// The plan.
@@ -104,6 +116,9 @@ impl ContentHasher {
             let layers = evaluated.all_layers();
             let elements: Vec<_> = layers.iter().map(|(_, element)| *element).collect();
             for (layer, element) in layers {
+                if layer.removes_background {
+                    content.update(encoded(&self.people_model)?);
+                }
                 inputs.insert(match layer.content {
                     // The scene holds all of it.
                     Content::Shape | Content::Scene { .. } => continue,

@@ -13,6 +13,8 @@ const MARGIN: f64 = 0.5;
 const MIN_GAP: f64 = 2.5;
 /// Seconds around a `window`: its rounding, and the 3 s by which `MixPlan::chunk_around` may start earlier.
 const WINDOW_MARGIN: i128 = 4;
+/// Seconds before each part with `remove_background`: two frames of a source with a low or variable rate.
+const MATTE_MARGIN: f64 = 5.0;
 /// The highest speed of a ramp.
 const MAX_SPEED: f64 = 16.0;
 
@@ -114,7 +116,10 @@ fn spans(
             Some(part) => vec![part],
             None => kept_parts(element, whole?),
         };
-        for (start, end) in parts {
+        for (mut start, end) in parts {
+            if element.removes_background() {
+                start -= MATTE_MARGIN;
+            }
             let [start, end] = [start - margin, end + margin].map(|seconds| (seconds * 1e9) as i64);
             spans.push(if element.follows_face() {
                 (Section::at(start).reads().0, Section::at(end).reads().1)

@@ -67,8 +67,8 @@ impl Plan {
         };
         for frame in frames.iter() {
             for (layer, _) in self.timeline.evaluate(frame).all_layers() {
-                for content in layer.earlier.iter().chain([&layer.content]) {
-                    match *content {
+                for content in layer.reads() {
+                    match content {
                         Content::Video { source, frame } => add(source, Some(frame)),
                         Content::Still { source } => add(source, None),
                         Content::Text { .. } | Content::Shape | Content::Scene { .. } => {}

@@ -4,10 +4,11 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::composition::{Outline, Warning};
+use crate::composition::{Composition, LateRequest, Outline, Warning};
 
-/// An optional key beside the fields of [`RequestObject`].
+/// Optional keys beside the fields of [`RequestObject`].
 const PREVIEW_WIDTH: &str = "preview_width";
+const ACCEPTS_IMAGE: &str = "accepts_image";
 
 /// An accepted request. Stored as JSON.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -100,16 +101,30 @@ impl RequestObject {
     /// The same for the preview of a window, whose `width` gives a scale only once the canvas is known.
     #[doc(hidden)]
     pub fn to_bytes_with_preview_width(&self, width: u32) -> Bytes {
+        self.to_bytes_with(PREVIEW_WIDTH, width.into())
+    }
+
+    /// The same for a task whose source may be [an image](LateRequest::accept_image).
+    #[doc(hidden)]
+    pub fn to_bytes_accepting_image(&self) -> Bytes {
+        self.to_bytes_with(ACCEPTS_IMAGE, true.into())
+    }
+
+    fn to_bytes_with(&self, key: &str, value: serde_json::Value) -> Bytes {
         let mut stored = serde_json::json!(self);
-        stored[PREVIEW_WIDTH] = width.into();
+        stored[key] = value;
         stored.to_string().into()
     }
 
-    /// The width that [`Self::to_bytes_with_preview_width`] has stored.
+    /// Applies the optional keys of a stored request to its validation.
     #[doc(hidden)]
-    pub fn preview_width(bytes: &[u8]) -> Option<u32> {
-        let stored: serde_json::Value = serde_json::from_slice(bytes).ok()?;
-        stored[PREVIEW_WIDTH].as_u64()?.try_into().ok()
+    pub fn apply_options(bytes: &[u8], late: &mut LateRequest, stand_in: &mut Composition) {
+        let stored: serde_json::Value = serde_json::from_slice(bytes).unwrap_or_default();
+        let width = stored[PREVIEW_WIDTH].as_u64();
+        late.preview_width = width.and_then(|width| width.try_into().ok());
+        if stored[ACCEPTS_IMAGE] == true {
+            late.accept_image(stand_in);
+        }
     }
 
     /// Reads what [`RequestObject::to_bytes`] wrote.
@@ -128,6 +143,7 @@ impl RequestObject {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::composition::{Json, Limits, validate_remove_background, validate_request};
 
     #[test]
     fn what_was_written_is_read_and_other_versions_are_refused() {
@@ -163,12 +179,35 @@ mod tests {
         );
     }
 
+    fn with_options(stored: &str) -> (LateRequest, Composition) {
+        let task = Json::new(serde_json::json!({"source_url": "http://a.example/a"}));
+        let request = Json::new(validate_remove_background(&task).unwrap());
+        let validated = validate_request(&request, &Limits::default()).unwrap();
+        let (mut late, mut stand_in) = (validated.late.unwrap(), validated.composition);
+        RequestObject::apply_options(stored.as_bytes(), &mut late, &mut stand_in);
+        (late, stand_in)
+    }
+
+    #[test]
+    fn a_stored_task_that_accepts_an_image_is_read() {
+        const STORED: &str =
+            r#"{"version":1,"composition":{},"warnings":[],"public_url":"","accepts_image":true}"#;
+        let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
+        assert_eq!(request.to_bytes_accepting_image(), STORED);
+        let accepts = |stored| {
+            with_options(stored)
+                .1
+                .has_media_element("http://a.example/a")
+        };
+        assert_eq!([accepts(STORED), accepts("{}")], [true, false]);
+    }
+
     #[test]
     fn a_stored_format_source_and_preview_width_are_read() {
         const STORED: &str = r#"{"version":1,"composition":{"format_source":"secret"},"warnings":[],"public_url":"","preview_width":480}"#;
         const PURGED: &str = r#"{"version":2,"composition":{"format_source":"purged","elements":[]},"warnings":[],"public_url":""}"#;
         let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
-        assert_eq!(RequestObject::preview_width(STORED.as_bytes()), Some(480));
+        assert_eq!(with_options(STORED).0.preview_width, Some(480));
         assert_eq!(request.to_bytes_with_preview_width(480), STORED);
         assert_eq!(request.purged().to_bytes(), PURGED);
     }

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 25;
+pub const VERSION: u32 = 26;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -85,7 +85,8 @@ mod tests {
         let body = json!({"metadata": {"a": "b"}, "elements": [
             {"type": "text", "text": "a", "duration": 0.1, "font_url": "http://a.example/f",
              "motion": [{"type": "fade", "scope": "character", "spacing": 0.5}]},
-            {"type": "image", "id": "i", "duration": 1, "source_url": "http://a.example/i", "width": "auto"},
+            {"type": "image", "id": "i", "duration": 1, "source_url": "http://a.example/i", "width": "auto",
+             "remove_background": true},
             {"type": "video", "source_url": "http://a.example/v", "out_point": 1, "z_rotation": 5,
              "x": {"of": "i"}, "motion_blur": true, "keyframes": {"filter_blur": [{"time": 0, "value": 2}]}},
             {"type": "audio", "source_url": "http://a.example/a", "audio_track": "eng", "visible": false},
@@ -121,8 +122,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                25,
-                "1eca1aadd2bc1099975a05b4611d6ec8105a6c68a9a87722847d53e0b20b0f48"
+                26,
+                "267f89bfda713df5fb47a196e060d924a011e90b0a8ebf8e67a10015042eda1f"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -189,6 +189,9 @@ pub struct Layer {
     pub nested: Option<Arc<Evaluated>>,
     /// With it, the layer is only a mask, within which the canvas below is filtered.
     pub backdrop: Option<Backdrop>,
+    /// Only the people in `content` and `earlier` are kept.
+    #[doc(hidden)]
+    pub removes_background: bool,
 }
 
 /// What a camera sees of a picture in a box.
@@ -300,6 +303,22 @@ pub struct Plate {
 }
 
 impl Layer {
+    /// The source frames before a frame that `remove_background` also reads.
+    #[doc(hidden)]
+    pub const MATTE_HISTORY: u64 = 2;
+
+    /// All that it reads: `content`, `earlier`, and with `remove_background` the source frames before each.
+    #[doc(hidden)]
+    pub fn reads(&self) -> impl Iterator<Item = Content> {
+        let history = if self.removes_background {
+            Self::MATTE_HISTORY
+        } else {
+            0
+        };
+        let shown = self.earlier.iter().chain([&self.content]);
+        shown.flat_map(move |content| (0..=history).filter_map(|age| content.before(age)))
+    }
+
     /// Width and height, in whole pixels, at which the whole picture is seen at rest: at most `most` pixels
     /// together.
     pub fn whole_size(&self, most: u64) -> (u32, u32) {
@@ -371,6 +390,7 @@ impl Layer {
             blend: Blend::NONE,
             nested: None,
             backdrop: None,
+            removes_background: false,
         }
     }
 }
@@ -402,6 +422,20 @@ pub enum Content {
         /// Of that scene.
         digest: Digest,
     },
+}
+
+impl Content {
+    /// The frame of the same source that is `age` frames earlier.
+    #[doc(hidden)]
+    pub fn before(self, age: u64) -> Option<Self> {
+        match self {
+            Self::Video { source, frame } => Some(Self::Video {
+                source,
+                frame: frame.checked_sub(age)?,
+            }),
+            _ => (age == 0).then_some(self),
+        }
+    }
 }
 
 /// What lies round a layer's picture, in units of the box.

@@ -215,6 +215,7 @@ impl Timeline {
             blend: motions::blend(visual),
             nested: None,
             backdrop: None,
+            removes_background: visual.added().removes_background,
         });
         Some(filter_blur::apply(layer, blur))
     }

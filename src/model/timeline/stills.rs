@@ -41,7 +41,12 @@ impl Timeline {
                     (width, height) = layer.whole_size(u64::MAX);
                 }
                 let bytes = u64::from(width) * u64::from(height) * PIXEL;
-                Some((span, element.index, source, bytes))
+                Some((
+                    span,
+                    element.index,
+                    (source, element.removes_background()),
+                    bytes,
+                ))
             })
             .collect();
         // What is shown grows only where an image begins.
@@ -52,16 +57,17 @@ impl Timeline {
         let under = self.background.and_then(|index| {
             let video = self.sources.get(index)?.info.video.as_ref()?;
             let pixels = u64::from(video.coded_width) * u64::from(video.coded_height);
-            Some((index, pixels * PIXEL))
+            Some(((index, false), pixels * PIXEL))
         });
         begins.into_iter().find_map(|at| {
             let shown = images
                 .iter()
                 .filter(|((start, end), ..)| *start <= at && at < *end);
-            let mut sources: BTreeMap<usize, u64> = under.into_iter().collect();
+            // By source, and whether it is the copy without its background.
+            let mut sources: BTreeMap<(usize, bool), u64> = under.into_iter().collect();
             let mut elements = Vec::new();
             for &(_, element, source, bytes) in shown {
-                sources.insert(source, bytes);
+                sources.extend([(source, bytes), ((source.0, false), bytes)]);
                 elements.push(element);
             }
             let bytes = sources.values().sum();

@@ -537,6 +537,7 @@ pub(super) fn solid(layer: &Layer, known: Known) -> Option<Edges> {
         && known.bounds
         && layer.opacity >= 1.0
         && layer.backdrop.is_none()
+        && !layer.removes_background
         && layer.blend == Blend::NONE
         && (layer.distortion, decoration.wipe, decoration.mask) == (None, None, None)
         && layer.passes.iter().all(Pass::preserves_opacity);

@@ -114,6 +114,7 @@ struct Open {
     /// The node that it is reserved for, or that took it.
     node: Option<NodeId>,
     since: Instant,
+    needs: Needs,
 }
 
 /// Forgets a request when nobody waits for its answer any more.
@@ -164,6 +165,7 @@ impl PreviewRelay {
                 answer: answered,
                 node: needs.best_node(&requests.loads(), &self.inventories),
                 since: Instant::now(),
+                needs,
             };
             requests.open.insert(number, open);
             let patience = if requests.has_nodes() {
@@ -229,9 +231,10 @@ impl PreviewRelay {
         *asked = Some(Instant::now());
         nodes.extend(node.zip(*asked));
         let is_available = |open: &Open| {
-            open.node == node
+            let is_free = open.node == node
                 || open.since.elapsed() >= RESERVED
-                || open.node.is_none_or(|other| !nodes.contains_key(&other))
+                || open.node.is_none_or(|other| !nodes.contains_key(&other));
+            is_free && open.needs.admits(node, &self.inventories)
         };
         let position = queued
             .iter()

@@ -31,6 +31,7 @@ pub(crate) fn settings(settings: &Settings, data_dir: &Path) -> WorkerSettings {
         registry: Some(data_dir.join("gstreamer.registry")),
         fonts: None,
         faces: settings.face_model().unwrap_or_default(),
+        people: settings.people_model().unwrap_or_default(),
         is_one_shot: false,
     }
 }

@@ -43,7 +43,7 @@ pub(super) async fn read(file: &Path) -> Result<Vec<u8>, Failure> {
 }
 
 /// Warnings that a render is made of more than what prepare found.
-const LATE_WARNINGS: usize = 1_000;
+const LATE_WARNINGS: usize = 2_000;
 
 /// Holds what a join found to what a join can find.
 pub(super) fn late_warnings(warnings: &[Warning]) -> Result<(), Failure> {
@@ -54,6 +54,7 @@ pub(super) fn late_warnings(warnings: &[Warning]) -> Result<(), Failure> {
                 WarningCode::parse(&warning.code),
                 Some(
                     WarningCode::SourceDamaged
+                        | WarningCode::BackgroundUncertain
                         | WarningCode::DuckIneffective
                         | WarningCode::LoudnessNotReached
                 )

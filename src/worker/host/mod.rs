@@ -18,6 +18,7 @@ mod metering;
 mod mixed;
 mod needs;
 mod offload;
+mod people;
 mod plan_bytes;
 mod previews;
 mod publish;
@@ -108,6 +109,8 @@ struct Shared {
     voices: Voices,
     /// The digest of the workers' face model.
     face_model: Option<Digest>,
+    /// That of their model for `remove_background`, with its runtime and results.
+    people_model: Option<Digest>,
     plans: segment_cache::Plans,
     plan_bytes: plan_bytes::PlanBytes,
     excerpts: excerpts::Excerpts,
@@ -151,6 +154,7 @@ impl Host {
                 speech: None,
                 voices: Voices::default(),
                 face_model: None,
+                people_model: None,
                 plans: segment_cache::Plans::default(),
                 plan_bytes: plan_bytes::PlanBytes::new(),
                 excerpts: excerpts::Excerpts::default(),
@@ -181,7 +185,7 @@ impl Host {
 
     /// Offers face detection if the workers have its `files`, under the same conditions.
     #[doc(hidden)]
-    pub fn with_faces(mut self, files: Option<&crate::FaceModel>) -> Self {
+    pub fn with_faces(mut self, files: Option<&crate::OnnxModel>) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.face_model =
             files.and_then(|files| Some(crate::store::hash_file(&files.model).ok()?.0));
@@ -189,6 +193,21 @@ impl Host {
             .inventory
             .capabilities
             .extend(shared.face_model.map(|_| Capability::Faces.name()));
+        self
+    }
+
+    /// Offers background removal with the `model` that [`crate::people::probe`] has found, under the same conditions.
+    #[doc(hidden)]
+    pub fn with_people(mut self, model: Option<Digest>) -> Self {
+        let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
+        shared.people_model = model;
+        if let Some(model) = model {
+            let names = [
+                Capability::People.name(),
+                people::requirement(model).capability,
+            ];
+            shared.inventory.capabilities.extend(names);
+        }
         self
     }
 

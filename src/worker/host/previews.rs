@@ -101,7 +101,13 @@ impl Previews {
         self.draw_with_late(request, None).await
     }
 
-    /// The same. With `late`, the request's composition is its stand-in.
+    /// Whether this node has the model that `request` needs, if any.
+    #[doc(hidden)]
+    pub fn can_draw(&self, request: &PreviewRequest) -> bool {
+        self.shared.people_model.is_some() || request.composition.first_cutout().is_none()
+    }
+
+    /// The same as [`Self::draw`]. With `late`, the request's composition is its stand-in.
     ///
     /// # Errors
     /// [`PreviewError`].

@@ -42,7 +42,7 @@ impl Request {
             failure::passing("engine_error", message, path)
         })?;
         if let Some(late) = &mut validated.late {
-            late.preview_width = RequestObject::preview_width(&bytes);
+            RequestObject::apply_options(&bytes, late, &mut validated.composition);
         }
         Ok(Self {
             composition: validated.composition,

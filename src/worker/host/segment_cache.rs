@@ -83,12 +83,13 @@ impl KnownPlan {
 pub(super) async fn plan(shared: &Shared, object: &ObjectRef) -> Option<Arc<KnownPlan>> {
     let read = async {
         let bytes = shared.plan_bytes.get(&*shared.store, object).await.ok()?;
+        let people_model = shared.people_model;
         let parse = move || {
             let plan = Plan::from_bytes(&bytes).ok()?;
             Some(Arc::new(KnownPlan {
                 segments: vec![OnceLock::new(); plan.segments.len()],
                 reads: vec![OnceLock::new(); plan.segments.len()],
-                hasher: ContentHasher::new(plan)?,
+                hasher: ContentHasher::new(plan)?.with_people_model(people_model),
                 used: Mutex::new(Instant::now()),
             }))
         };

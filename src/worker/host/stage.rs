@@ -14,7 +14,7 @@ use super::ingest::Taken;
 use super::needs::Needs;
 use super::request::Request;
 use super::transfer::{self, FetchedSources, SOURCES_AT_ONCE};
-use super::{Shared, audio, faces, speech, voices};
+use super::{Shared, audio, faces, people, speech, voices};
 use crate::composition::{LateRequest, SourceUse};
 use crate::failure;
 use crate::order::{
@@ -269,6 +269,9 @@ async fn prepare(
     let shared = files.shared;
     let request = Request::read(&*shared.store, &assignment.request).await?;
     let composition = &request.composition;
+    if let Some(pin) = people::pin(shared, assignment, composition)? {
+        return Ok((finished(files.dirs, pin).await?, None));
+    }
     let attempt = Attempt { shared, assignment };
     let recordings = voices::tasks::Recordings::of(attempt, composition).await?;
     if let Some(stages) = recordings.missing(attempt).await? {

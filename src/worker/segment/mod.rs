@@ -2,6 +2,7 @@
 //! threads and encoding on the encoder's; this thread only hands pictures over, so that what
 //! it costs is what it draws.
 
+mod cutouts;
 mod decoder_cache;
 mod decoders;
 mod painter;
@@ -100,7 +101,7 @@ pub(super) fn segments(tools: &mut Tools, order: &SegmentsOrder, run: &Run) -> R
         };
         let damage = painter.take_damage();
         // With the whole file, the decoder may recover a frame from an earlier keyframe.
-        if has_partial_sources && damage != Damage::default() {
+        if has_partial_sources && damage.is_damaged() {
             return Err(failure::engine("a frame of a source is damaged"));
         }
         let carried = damage.append_to(&file);
@@ -145,7 +146,11 @@ pub(super) fn single_frames<'a>(
 
 /// Draws one frame with the decoders of the previous call, and caches its own. `None`: that failed or met damage,
 /// whose concealment depends on what was decoded before, so [`single_frames`] has to decide.
-pub(super) fn stepped_frame(tools: &mut Tools, known: &Known, frame: u64) -> Option<Frame> {
+pub(super) fn stepped_frame(
+    tools: &mut Tools,
+    known: &Known,
+    frame: u64,
+) -> Option<(Frame, Damage)> {
     let cache = tools.caches.decoders.clone();
     let stage = cached_stage(
         tools,
@@ -162,9 +167,10 @@ pub(super) fn stepped_frame(tools: &mut Tools, known: &Known, frame: u64) -> Opt
     let mut painter = Painter::new(tools, stage, &known.timeline, decoders);
     let begun = painter.begin(FrameIndex(frame)).ok()?;
     let drawn = painter.finish(begun).ok()?;
-    (painter.take_damage() == Damage::default()).then(|| {
+    let damage = painter.take_damage();
+    (!damage.is_damaged()).then(|| {
         painter.into_decoders().suspend(&cache, &known.media);
-        drawn
+        (drawn, damage)
     })
 }
 

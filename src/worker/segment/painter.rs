@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use cluster::model::{Failure, FrameIndex};
 
+use super::cutouts::{Cutouts, Verdicts};
 use super::decoders::{Decoders, Use};
 use crate::composition::time::MediaTime;
 use crate::damage::Damage;
@@ -43,6 +44,8 @@ pub(super) struct Painter<'a> {
     reading: Duration,
     /// The nested scenes of the current frame, each with its damaged elements.
     nested: BTreeMap<Content, (Arc<NestedScene>, BTreeSet<usize>)>,
+    cutouts: Cutouts,
+    verdicts: Verdicts,
     /// Whether the encoder takes NV12.
     pub(super) prefers_nv12: bool,
     /// Elements of the last scene whose pictures are damaged.
@@ -65,6 +68,7 @@ pub(super) enum Begun {
 enum Unseen {
     Media(MediaError),
     Render(RenderError),
+    Model(anyhow::Error),
 }
 
 impl From<RenderError> for Unseen {
@@ -91,6 +95,8 @@ impl<'a> Painter<'a> {
             decoded: BTreeMap::new(),
             reading: Duration::ZERO,
             nested: BTreeMap::new(),
+            cutouts: Cutouts::default(),
+            verdicts: Verdicts::default(),
             prefers_nv12: false,
             damaged: BTreeSet::new(),
             damage: Damage::default(),
@@ -102,8 +108,12 @@ impl<'a> Painter<'a> {
         self.decoders
     }
 
-    /// What was damaged since this was asked last.
+    /// What was damaged, or had no clear matte, since this was asked last.
     pub(super) fn take_damage(&mut self) -> Damage {
+        for (element, (first, last)) in std::mem::take(&mut self.verdicts).uncertain() {
+            self.damage
+                .add_uncertain(element, self.nanos(first), self.nanos(last + 1));
+        }
         std::mem::take(&mut self.damage)
     }
 
@@ -131,7 +141,7 @@ impl<'a> Painter<'a> {
             self.draw(&shown)?
         };
         self.paths.add(path);
-        self.note_damage(frame);
+        self.note_damage(frame, &shown);
         self.last = Some(shown.scene);
         Ok(begun)
     }
@@ -162,6 +172,8 @@ impl<'a> Painter<'a> {
         let contents: BTreeSet<Content> = layers.iter().map(|(layer, _)| layer.content).collect();
         self.nested.retain(|content, _| contents.contains(content));
         self.keep_decoders(&layers);
+        self.cutouts
+            .begin_frame(layers.iter().map(|(layer, _)| *layer));
         let (graph, pictures) = self.compile(&visible)?;
         self.decoders.close_released();
         let begun = self.composite(&graph, &pictures);
@@ -184,8 +196,12 @@ impl<'a> Painter<'a> {
     }
 
     fn compile(&mut self, shown: &Evaluated) -> Result<(Graph, Vec<Picture>), Failure> {
-        let layers = shown.scene.layers().zip(&shown.elements);
-        let pictures = layers.map(|(layer, element)| self.picture(&shown.scene, layer, *element));
+        let layers = || shown.scene.layers().zip(&shown.elements);
+        // A cutout may read earlier frames. Other layers can then share its decoder, but not the reverse.
+        for (layer, element) in layers().filter(|(layer, _)| layer.removes_background) {
+            self.picture(&shown.scene, layer, *element)?;
+        }
+        let pictures = layers().map(|(layer, element)| self.picture(&shown.scene, layer, *element));
         let pictures = pictures.collect::<Result<Vec<_>, _>>()?;
         let graph = Graph::whole(&shown.scene, &pictures);
         Budget(self.tools.settings().memory).check_draws(
@@ -261,16 +277,28 @@ impl<'a> Painter<'a> {
         Ok((Path::Composite, Begun::Drawing(drawing)))
     }
 
-    /// Adds the damaged elements of `frame` to what is reported.
-    fn note_damage(&mut self, frame: FrameIndex) {
-        let rate = self.timeline.composition.frame_rate;
-        let nanos = |frame: u64| {
-            let time = MediaTime::of_frame(FrameIndex(frame), rate);
-            i64::try_from(time.floor_nanos()).unwrap_or(i64::MAX)
-        };
+    /// Adds the damaged elements of `frame`, and the verdicts on its mattes, to what is reported.
+    fn note_damage(&mut self, frame: FrameIndex, shown: &Evaluated) {
         for &element in &self.damaged {
-            self.damage.add(element, nanos(frame.0), nanos(frame.0 + 1));
+            self.damage
+                .add(element, self.nanos(frame.0), self.nanos(frame.0 + 1));
         }
+        if self.cutouts.is_empty() {
+            return;
+        }
+        for (layer, element) in shown.all_layers() {
+            if let Some(element) = element.filter(|_| layer.removes_background)
+                && let Some(is_uncertain) = self.cutouts.is_uncertain(layer.content)
+            {
+                self.verdicts.add(element, frame.0, is_uncertain);
+            }
+        }
+    }
+
+    /// The start of an output frame.
+    fn nanos(&self, frame: u64) -> i64 {
+        let time = MediaTime::of_frame(FrameIndex(frame), self.timeline.composition.frame_rate);
+        i64::try_from(time.floor_nanos()).unwrap_or(i64::MAX)
     }
 
     /// `shown` without the bottom nodes that an opaque video hides. They are never decoded.
@@ -370,8 +398,14 @@ impl<'a> Painter<'a> {
             frames.push(now);
         }
         // Effects that read earlier frames need their own decoder.
+        let history = if layer.removes_background {
+            Layer::MATTE_HISTORY
+        } else {
+            0
+        };
+        let needs_history = layer.removes_background && self.cutouts.needs_history(layer.content);
         let reader = match self.decoded.get(&layer.content) {
-            Some(other) if frames.is_empty() => *other,
+            Some(other) if frames.is_empty() && !needs_history => *other,
             _ => element,
         };
         let source = match element {
@@ -381,13 +415,13 @@ impl<'a> Painter<'a> {
         let track = source.and_then(|(_, info)| info.video.as_ref());
         let mut window =
             track.and_then(|track| video_window(scene, layer, (track.width, track.height)));
-        let decode = |frame| {
+        let mut decode = |frame| {
             if let Some(scene) = &nested {
                 return Ok(scene.placeholder(composition.coding()));
             }
             let is_round_before = frame > now;
             let round = frames.iter().filter(|one| (**one > now) == is_round_before);
-            let oldest = round.min().copied();
+            let oldest = round.min().map(|oldest| oldest.saturating_sub(history));
             let Some((source, info)) = source else {
                 let message = "a layer has no source".to_owned();
                 return Err(Unseen::Media(MediaError::Engine(message)));
@@ -409,13 +443,17 @@ impl<'a> Painter<'a> {
             self.reading += cpu_time::thread().saturating_sub(start);
             decoded.map_err(Unseen::Media)
         };
-        let picture = self
-            .stage
-            .picture(scene, layer, decode)
-            .map(|picture| match &window {
-                Some(window) => picture.with_window(window),
-                None => Picture { nested, ..picture },
-            });
+        let picture = if layer.removes_background {
+            let mut infer = |rgb| self.tools.find_people(rgb).map_err(Unseen::Model);
+            self.cutouts
+                .picture(&mut self.stage, scene, layer, &mut decode, &mut infer)
+        } else {
+            self.stage.picture(scene, layer, decode)
+        };
+        let picture = picture.map(|picture| match &window {
+            Some(window) => picture.with_window(window),
+            None => Picture { nested, ..picture },
+        });
         let is_damaged = match layer.content {
             Content::Video { .. } => self.decoders.is_damaged(reader),
             Content::Still { source } => self.stage.is_damaged(source),
@@ -428,6 +466,9 @@ impl<'a> Painter<'a> {
         picture.map_err(|error| match error {
             Unseen::Media(error) => failure::of_media(&error, Some(&path())),
             Unseen::Render(error) => failure::of_render(&error, Some(&path())),
+            Unseen::Model(error) => {
+                failure::engine(format!("background removal failed: {error:#}"))
+            }
         })
     }
 

@@ -187,7 +187,7 @@ async fn every_kind_survives_a_bad_result_and_leaves_no_data() -> Result<()> {
     ffmpeg(bench, "-i tests/media/speech.opus -t 2", "short.wav").await?;
     ffmpeg(bench, "-f lavfi -i sine=r=48000:d=1,apad -t 64", "long.wav").await?;
     std::fs::write(
-        bench.file(framelane_worker::FaceModel::FILE),
+        bench.file(framelane_worker::OnnxModel::FACES),
         faceless_model(),
     )?;
     for model in std::fs::read_dir(models().await?)?.flatten() {

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 
 use anyhow::Result;
-use framelane_worker::FaceModel;
+use framelane_worker::OnnxModel;
 
 use super::voices::{VOICE, with_voice};
 use super::{framelane, models};
@@ -19,7 +19,7 @@ async fn doctor_names_each_truncated_model_and_the_remedy() -> Result<()> {
     for name in ["tiny.bin", &voice, &format!("{voice}.json")] {
         fs::copy(models().await?.join(name), directory.path().join(name))?;
     }
-    fs::write(directory.path().join(FaceModel::FILE), [0x08, 0x06])?;
+    fs::write(directory.path().join(OnnxModel::FACES), [0x08, 0x06])?;
 
     // One missing byte leaves every header of the Whisper model intact.
     for missing_bytes in [0, 1, 30_000_000] {
@@ -40,7 +40,7 @@ async fn doctor_names_each_truncated_model_and_the_remedy() -> Result<()> {
         }
         assert_eq!(is_reported("tiny.bin"), missing_bytes > 0, "{report}");
         assert_eq!(is_reported(&voice), missing_bytes > 0, "{report}");
-        assert!(is_reported(FaceModel::FILE), "{report}");
+        assert!(is_reported(OnnxModel::FACES), "{report}");
     }
     Ok(())
 }

@@ -81,6 +81,9 @@ fn added_to(element: &mut ElementGiven, exposure: f64) -> Added {
         exposure,
         tracks,
         aims: aims_of(element).unwrap_or_default(),
+        removes_background: element
+            .look()
+            .is_some_and(|look| look.remove_background == Some(true)),
     }
 }
 

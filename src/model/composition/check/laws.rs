@@ -196,10 +196,6 @@ fn an_unsupported_field_is_rejected_with_its_alternative() {
             "`shadow_blur`",
         ),
         (
-            json!({"type": "video", "source_url": "http://a.example/v", "remove_background": true}),
-            "mask_mode \"luminance\"",
-        ),
-        (
             json!({"type": "video", "source_url": "http://a.example/v", "in_point": "00:01:01,1"}),
             "write 61.1, or pass the time in a variable of type duration",
         ),

@@ -28,8 +28,8 @@ mod warnings;
 use serde_json::{Value, json};
 
 use super::contract::{
-    CompositionGiven, ImportRequest, ProbeRequest, SpeakRequest, TranscribeGiven,
-    TranscribeRequest, UploadGiven, UploadRequest, WebhookRequest,
+    CompositionGiven, ImportRequest, ProbeRequest, RemoveBackgroundRequest, SpeakRequest,
+    TranscribeGiven, TranscribeRequest, UploadGiven, UploadRequest, WebhookRequest,
 };
 use super::fields::object::{Object, Part, read, reader_except};
 use super::fields::report::{Report, member};
@@ -73,6 +73,7 @@ pub fn validate_request(json: &Json, limits: &Limits) -> Result<Validated, Vec<V
         fields,
         reported: report.warnings.clone(),
         preview_width: None,
+        accepts_image: false,
     });
     Ok(Validated {
         composition,
@@ -232,6 +233,21 @@ pub fn validate_speak(json: &Json) -> Result<Value, Vec<Violation>> {
             {"type": "audio", "id": "source", "speech": with_markup_of(json.value(), json!(task.speech))},
             {"type": "text", "transcript_source": "source"},
         ]}),
+    )
+}
+
+/// Checks the body of `POST /v1/tasks/remove-background`, and returns its composition for a video. See
+/// [`LateRequest::accept_image`] for images.
+///
+/// # Errors
+/// Every violation at once, never an empty list.
+pub fn validate_remove_background(json: &Json) -> Result<Value, Vec<Violation>> {
+    let task: RemoveBackgroundRequest = request(json, |_, _| {})?;
+    Ok(
+        json!({"output_format": "webm", "background_color": "transparent", "format_source": "source",
+            "alpha": true, "output_filename": "cutout",
+            "metadata": task.metadata, "webhook_url": task.webhook_url,
+            "elements": [{"type": "video", "id": "source", "source_url": task.source_url, "remove_background": true}]}),
     )
 }
 

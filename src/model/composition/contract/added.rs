@@ -20,6 +20,7 @@ pub(crate) struct Added {
     pub(crate) tracks: Vec<Track>,
     /// Ascending by field and keyframe.
     pub(crate) aims: Vec<Aim>,
+    pub(crate) removes_background: bool,
 }
 
 /// A keyframe whose value is a point on another element. A target in the field itself becomes the field's only keyframe.
@@ -113,6 +114,7 @@ static NOTHING_ADDED: Added = Added {
     exposure: 0.0,
     tracks: Vec::new(),
     aims: Vec::new(),
+    removes_background: false,
 };
 
 impl Visual {
@@ -136,6 +138,13 @@ impl Visual {
 impl Element {
     pub(crate) fn aims(&self) -> &[Aim] {
         self.visual().map_or(&[], |visual| &visual.added().aims)
+    }
+
+    /// Whether it has `remove_background`.
+    #[doc(hidden)]
+    pub fn removes_background(&self) -> bool {
+        self.visual()
+            .is_some_and(|visual| visual.added().removes_background)
     }
 
     /// Visits the times of each of its tracks, with the track's path within the element.

@@ -50,6 +50,7 @@ pub use names::{
 pub(super) use picture::PictureLookGiven;
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
+pub use requests::RemoveBackgroundRequest;
 pub use requests::{ImportRequest, ProbeRequest, TranscribeRequest, UploadRequest, WebhookRequest};
 pub(super) use requests::{TranscribeGiven, UploadGiven};
 pub use scene::SceneElement;

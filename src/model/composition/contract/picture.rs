@@ -8,7 +8,7 @@ use crate::composition::fields::adapters::Computed;
 use crate::composition::fields::focus::{IsFace, PointOrFace};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List, Nested};
-use crate::composition::fields::numbers::{Clamped, Number, Percent};
+use crate::composition::fields::numbers::{Bool, Clamped, Number, Percent};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
 use crate::composition::fields::spelled::{ANGLE, ZOOM};
@@ -72,6 +72,9 @@ object! {
     } extra {
         /// The target in `focus`.
         focus_target ["focus"]: Vec<Target>, optional = Targets::OfField;
+        /// Keeps only the people near the camera, and makes the rest of a video or image transparent. It applies before crops
+        /// and colour adjustments. Needs the model `people`.
+        remove_background: bool, or "false" = Bool;
     }
 
     /// A point of a source.

@@ -48,6 +48,16 @@ object! {
         source_url: String, required = PlainUrl { most: 2048 };
     }
 
+    /// A request to remove the background of an image or video.
+    RemoveBackgroundRequest / RemoveBackgroundGiven = "background removal" {
+        /// URL of an image or video of people near the camera: HTTP(S), or the `source_url` of an upload or import.
+        source_url: String, required = MEDIA_URL;
+        /// Strings for the client's own use, returned with the task.
+        metadata: BTreeMap<String, String>, or "{}" = Labels;
+        /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
+        webhook_url: String, optional = PlainUrl { most: 1024 };
+    }
+
     /// A request to transcribe speech.
     TranscribeRequest / TranscribeGiven = "transcription" {
         /// URL of an audio or video file: HTTP(S), or the `source_url` of an upload or import.

@@ -42,6 +42,7 @@ object! {
             Change::fixed("crop_bottom", "0"),
             Change::fixed("crop_left", "0"),
             Change::fixed("crop_right", "0"),
+            Change::fixed("remove_background", "false"),
         ];
         /// What its texts inherit.
         text_style: super::text_defaults::InheritedStyle;

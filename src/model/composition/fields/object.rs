@@ -416,8 +416,6 @@ pub(crate) fn reader_except<'a, 'r, 'l>(
         }
         if ["let", "repeat"].contains(&name.as_str()) && map[name].is_object() {
             message += "; it needs a template with `variables`, which may be {}, and applies to array items other than groups";
-        } else if name == "remove_background" {
-            message += "; make a matte video with another tool, and use it as the mask with mask_mode \"luminance\", or key a green screen with the effect chroma_key";
         } else if name == "time_zone" {
             message +=
                 "; it belongs at the top level of a template with `variables`, which may be {}";

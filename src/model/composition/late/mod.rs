@@ -14,7 +14,7 @@ pub use self::numbers::LateNumbers;
 pub(crate) use self::stand_in::captions_of;
 use super::fields::report::element_at;
 use super::timing_order::{Unknown, dependencies, order_of};
-use super::{Composition, Element, RelativeDuration, Warning};
+use super::{Composition, Element, ElementKind, RelativeDuration, Warning};
 
 /// A valid request.
 #[derive(Debug, Clone)]
@@ -37,6 +37,9 @@ pub struct LateRequest {
     pub(super) reported: Vec<Warning>,
     /// The width in pixels that a preview is reduced to.
     pub preview_width: Option<u32>,
+    /// See [`Self::accept_image`].
+    #[serde(default)]
+    pub(super) accepts_image: bool,
 }
 
 /// The late values of a request. Elements are given by index.
@@ -146,6 +149,18 @@ impl LateRequest {
     pub fn has_late_size(request: &Value) -> bool {
         !request["format_source"].is_null()
             && (request["width"].is_null() || request["height"].is_null())
+    }
+
+    /// Lets the source of a task's only element, a video, be an image instead. A still then gives a PNG, and an animation
+    /// plays once.
+    #[doc(hidden)]
+    pub fn accept_image(&mut self, stand_in: &mut Composition) {
+        self.accepts_image = true;
+        if let Some(ElementKind::Video(video)) =
+            stand_in.elements.first_mut().map(|only| &mut only.kind)
+        {
+            video.may_be_image = true;
+        }
     }
 
     /// Whether the request has a value at `path`.

@@ -25,6 +25,9 @@ pub(crate) struct Format {
     pub(crate) width: u32,
     pub(crate) height: u32,
     pub(crate) frame_rate: FrameRate,
+    /// The length of an image's animation; 0 for a still, and `None` for a video.
+    #[serde(default)]
+    pub(crate) image_seconds: Option<f64>,
 }
 
 impl LateRequest {
@@ -88,6 +91,9 @@ impl LateRequest {
                 request["frame_rate"] =
                     format!("{}/{}", rate.numerator(), rate.denominator()).into();
             }
+            if let Some(seconds) = format.image_seconds.filter(|_| self.accepts_image) {
+                write_image(&mut request, seconds);
+            }
         }
         for (phrase, seconds) in self.fields.phrases.iter().zip(&numbers.seconds) {
             if let Some(time) = value_at(&mut request, &phrase.path) {
@@ -112,6 +118,19 @@ impl LateRequest {
             }
         }
         request
+    }
+}
+
+/// Makes the only element of a task's `request` an image, whose animation lasts `seconds`.
+fn write_image(request: &mut Value, mut seconds: f64) {
+    if seconds == 0.0 {
+        request["output_format"] = "png".into();
+        request["alpha"] = Value::Null;
+        seconds = 1.0;
+    }
+    if let Some(element) = value_at(request, "elements[0]") {
+        element["type"] = "image".into();
+        element["duration"] = seconds.into();
     }
 }
 

@@ -71,6 +71,10 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
         width: video.width,
         height: video.height,
         frame_rate: nearest_rate(rate.clamp(1.0, limit))?,
+        image_seconds: info.is_image().then(|| {
+            let length = if info.moves() { frames.end() } else { 0 };
+            MediaTime::from_nanos(length).as_f64()
+        }),
     })
 }
 

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use actors::Inventories;
-use cluster::model::{NodeId, ObjectRef};
+use cluster::model::{NodeId, ObjectRef, Requirement};
+use framelane_model::capability::Capability;
 
 use crate::plan::asset_of;
 use crate::worker::host::PreviewRequest;
@@ -19,12 +20,14 @@ pub(super) struct Needs {
     fonts: BTreeSet<String>,
     uploads: Vec<ObjectRef>,
     urls: Vec<String>,
+    /// Unlike the others, this rules nodes out.
+    requirement: Option<Requirement>,
 }
 
 impl Needs {
     /// Nothing, for a request that this build cannot read.
     pub(super) fn of(request: &[u8]) -> Self {
-        let Ok(request) = order::decode::<PreviewRequest>(request) else {
+        let Ok((request, _)) = order::decode_with_late::<PreviewRequest>(request) else {
             return Self::default();
         };
         let urls: Vec<String> = request
@@ -35,6 +38,10 @@ impl Needs {
         let shown: BTreeSet<_> = urls.iter().filter_map(|url| asset_of(url)).collect();
         Self {
             fonts: request.composition.font_families(),
+            requirement: request
+                .composition
+                .first_cutout()
+                .map(|_| Capability::People.requirement()),
             uploads: request
                 .assets
                 .into_iter()
@@ -45,13 +52,22 @@ impl Needs {
         }
     }
 
+    /// Whether `node` can draw it. Nodes of earlier builds give no ID.
+    pub(super) fn admits(&self, node: Option<NodeId>, inventories: &Inventories) -> bool {
+        let meets = |requirement| node.is_some_and(|node| inventories.of(node).meets(requirement));
+        self.requirement.as_ref().is_none_or(meets)
+    }
+
     /// Ties are broken by a hash of the URLs, so that scrubbing stays on the node that fetched and probed them.
     pub(super) fn best_node(
         &self,
         loads: &BTreeMap<NodeId, usize>,
         inventories: &Inventories,
     ) -> Option<NodeId> {
-        let ranked = loads.iter().map(|(&node, &load)| {
+        let capable = loads
+            .iter()
+            .filter(|(node, _)| self.admits(Some(**node), inventories));
+        let ranked = capable.map(|(&node, &load)| {
             let has = inventories.of(node);
             let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((&self.urls, node));
             (
