@@ -11,9 +11,13 @@ use super::hub::{Backoff, Hub};
 use crate::cli::progress;
 use crate::store::hash_file;
 
+pub(super) const MAIN: &str = "main";
+
 /// A file in a repository of the hub.
 pub(super) struct Remote {
     pub(super) repository: String,
+    /// A branch or commit.
+    pub(super) revision: &'static str,
     pub(super) path: String,
     pub(super) sha256: String,
     pub(super) size: u64,
@@ -21,7 +25,11 @@ pub(super) struct Remote {
 
 /// The path of a file's content on the hub.
 pub(super) fn resolve(repository: &str, path: &str) -> String {
-    format!("{repository}/resolve/main/{path}")
+    resolve_at(repository, MAIN, path)
+}
+
+fn resolve_at(repository: &str, revision: &str, path: &str) -> String {
+    format!("{repository}/resolve/{revision}/{path}")
 }
 
 impl Remote {
@@ -54,6 +62,7 @@ impl Remote {
             .with_context(|| format!("the hub lists no checksum for {path}"))?;
         Ok(Self {
             repository: repository.to_owned(),
+            revision: MAIN,
             path: path.to_owned(),
             sha256: sha256.to_owned(),
             size,
@@ -72,7 +81,10 @@ impl Remote {
         while let Some(start) = Some(file.metadata()?.len()).filter(|start| *start < size) {
             let attempt = async {
                 let mut response = hub
-                    .get(&resolve(&self.repository, &self.path), start)
+                    .get(
+                        &resolve_at(&self.repository, self.revision, &self.path),
+                        start,
+                    )
                     .await?;
                 if response.status() != StatusCode::PARTIAL_CONTENT {
                     file.set_len(0)?;

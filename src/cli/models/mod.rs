@@ -1,4 +1,4 @@
-//! `framelane models pull`: downloads a Whisper model, a voice or the face detector from Hugging Face.
+//! `framelane models pull`: downloads a Whisper model, a voice, or a model for faces or people from Hugging Face.
 //!
 //! Files get their names only when complete, and a voice only after the files that it needs.
 
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 
-use self::download::{Remote, resolve};
+use self::download::{MAIN, Remote, resolve};
 use self::hub::Hub;
 use self::name::{Kind, Name};
 use super::ConfigFlags;
@@ -27,10 +27,10 @@ pub(super) const YUNET_SHA256: &str =
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Download a Whisper model, a voice or the face detector from huggingface.co. An interrupted download resumes.
+    /// Download a Whisper model, a voice, the face detector or the model that removes backgrounds from huggingface.co. An interrupted download resumes.
     Pull {
         /// A Whisper model (tiny, base, small, medium, each also with .en; large-v2, large-v3, large-v3-turbo), a Kokoro
-        /// voice such as `af_heart`, a Piper voice such as `en_US-ljspeech-medium`, or `faces`.
+        /// voice such as `af_heart`, a Piper voice such as `en_US-ljspeech-medium`, `faces` or `people`.
         ///
         /// `base` suits clear English. Larger models are more accurate, above all in other languages, and slower.
         #[arg(value_parser = name::parse)]
@@ -60,11 +60,12 @@ pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Resul
         Kind::Piper(_) => format!("voices/{name}.onnx"),
         Kind::Kokoro => format!("voices/kokoro/{name}.bin"),
         Kind::Faces => YUNET.to_owned(),
+        Kind::People => crate::worker::OnnxModel::PEOPLE.to_owned(),
     });
     let companion = match kind {
         Kind::Piper(_) => model.with_added_extension("json"),
         Kind::Kokoro => model.with_file_name("model.onnx"),
-        Kind::Whisper | Kind::Faces => model.clone(),
+        Kind::Whisper | Kind::Faces | Kind::People => model.clone(),
     };
     if model.try_exists()? && companion.try_exists()? {
         outln!("{name} is already in {}", model.display());
@@ -81,7 +82,8 @@ pub(super) fn run(Command::Pull { name, hub, flags }: &Command) -> anyhow::Resul
                 piper(&hub, &format!("{folder}/{name}.onnx"), &model, &companion).await
             }
             Kind::Kokoro => kokoro(&hub, name, &model, &companion).await,
-            Kind::Faces => faces(&hub, &model).await,
+            Kind::Faces => pinned(&hub, &faces(), &model).await,
+            Kind::People => pinned(&hub, &people(), &model).await,
         }
     });
     pulled.with_context(|| format!("failed to pull {name} from {hub}"))?;
@@ -139,12 +141,54 @@ async fn kokoro(hub: &Hub, name: &str, voice: &Path, model: &Path) -> anyhow::Re
     Ok(())
 }
 
-async fn faces(hub: &Hub, model: &Path) -> anyhow::Result<()> {
-    let remote = Remote {
+/// Downloads a file whose checksum this build knows.
+async fn pinned(hub: &Hub, remote: &Remote, model: &Path) -> anyhow::Result<()> {
+    Ok(fs::rename(remote.download(hub, model).await?, model)?)
+}
+
+fn faces() -> Remote {
+    Remote {
         repository: "opencv/face_detection_yunet".to_owned(),
+        revision: MAIN,
         path: YUNET.to_owned(),
         sha256: YUNET_SHA256.to_owned(),
         size: 232_589,
-    };
-    Ok(fs::rename(remote.download(hub, model).await?, model)?)
+    }
+}
+
+fn people() -> Remote {
+    Remote {
+        repository: "onnx-community/mediapipe_selfie_segmentation".to_owned(),
+        revision: "be49485c8e027524be38591817fc5cd31bd9d00e",
+        path: "onnx/model.onnx".to_owned(),
+        sha256: "3241ac4ad8aa35bdaf33946776db29f7c283a413aa0b0dacb9483594b4531aad".to_owned(),
+        size: 462_352,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::Router;
+    use axum::routing::get;
+
+    use super::*;
+
+    /// No test has a file with the pinned checksum, so this one replaces it.
+    #[tokio::test]
+    async fn people_is_pulled_from_its_revision() {
+        const WEIGHTS: &str = "the weights of a model";
+        let path = "/onnx-community/mediapipe_selfie_segmentation/resolve/be49485c8e027524be38591817fc5cd31bd9d00e/onnx/model.onnx";
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let hub = Hub::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+        tokio::spawn(axum::serve(listener, Router::new().route(path, get(WEIGHTS))).into_future());
+        let remote = Remote {
+            sha256: crate::store::digest(WEIGHTS.as_bytes()).to_string(),
+            size: WEIGHTS.len() as u64,
+            ..people()
+        };
+        let directory = tempfile::tempdir().unwrap();
+        let model = directory.path().join("people.onnx");
+        pinned(&hub, &remote, &model).await.unwrap();
+        assert_eq!(fs::read_to_string(model).unwrap(), WEIGHTS);
+    }
 }

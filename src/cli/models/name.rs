@@ -28,12 +28,13 @@ pub(super) enum Kind {
     Piper(String),
     Kokoro,
     Faces,
+    People,
 }
 
 pub(super) fn parse(text: &str) -> Result<Name, String> {
     let Some(kind) = kind(text) else {
         return Err(format!(
-            "expected a Whisper model ({}), a Kokoro voice such as af_heart, a Piper voice such as en_US-ljspeech-medium, or faces",
+            "expected a Whisper model ({}), a Kokoro voice such as af_heart, a Piper voice such as en_US-ljspeech-medium, faces or people",
             WHISPER.join(", ")
         ));
     };
@@ -62,6 +63,7 @@ fn kind(text: &str) -> Option<Kind> {
     }
     match Vec::from_iter(text.split('-'))[..] {
         ["faces"] => Some(Kind::Faces),
+        ["people"] => Some(Kind::People),
         [locale, speaker, quality] if PIPER_QUALITIES.contains(&quality) => {
             let (language, _) = locale.split_once('_')?;
             Some(Kind::Piper(format!(

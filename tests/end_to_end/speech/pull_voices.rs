@@ -1,4 +1,4 @@
-//! `models pull` of voices and the face detector, from a mock hub.
+//! `models pull` of voices and the models for faces and people, from a mock hub.
 
 use std::fs;
 use std::path::Path;
@@ -46,6 +46,8 @@ fn fill_hub(root: &Path) -> Result<()> {
             )?;
         }
     }
+    let people = "onnx-community/mediapipe_selfie_segmentation/resolve/be49485c8e027524be38591817fc5cd31bd9d00e/onnx/model.onnx";
+    write(&root.join(people), vec![0_u8; 462_352])?;
     let yunet = "opencv/face_detection_yunet/resolve/main/face_detection_yunet_2023mar.onnx";
     write(&root.join(yunet), vec![0_u8; 232_589])
 }
@@ -99,6 +101,7 @@ async fn a_rejected_pull_says_why_and_leaves_nothing() -> Result<()> {
         ("jf_alpha", "not supported"),
         ("uk_UA-ira-low", "phoneme_type"),
         ("faces", "SHA-256"),
+        ("people", "SHA-256"),
     ] {
         let output = framelane(models.path())
             .args(["models", "pull", name, "--hub", &origin.url("")])
