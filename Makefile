@@ -100,7 +100,7 @@ test-time-bounds:
 # These targets run in the build cache, so that CI and every checkout on this machine reuse each other's builds.
 ifneq ($(CURDIR),$(BUILD_CACHE_COPY))
 lint test test-long: setup-test
-	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES)))
+	@.ci/cached $(MAKE) --no-print-directory $@ $(if $(FACES),FACES=$(abspath $(FACES))) $(if $(PEOPLE),PEOPLE=$(abspath $(PEOPLE)))
 
 regenerate: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ CHECKOUT="$(CURDIR)"
@@ -120,7 +120,7 @@ regenerate: $(CONSOLE_TOOLS) ## rewrite the generated pages, the hashes of golde
 test: $(CONSOLE_TOOLS) ## everything: units, properties, goldens, media, end to end and in a browser (ONLY="name …", SKIP="name …")
 	@$(REQUIRE) .ci/seeded $@ 1 python3 -Bu -X utf8 .ci/test
 
-test-long: ## the large forms of the simulation, the corpus and the property tests, with a new seed, and real faces (FACES=directory)
+test-long: ## the large forms of the simulation, the corpus and the property tests, with a new seed, and real faces and people (FACES=directory, PEOPLE=directory)
 	@.ci/seeded $@ $$SRANDOM $(MAKE) --no-print-directory long-tests
 
 long-tests: $(CONSOLE_TOOLS)
@@ -139,7 +139,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store
 	.ci/vulkan
 	.ci/setup portraits
-	$(TEST) --test end_to_end -- speech::portraits speech::engine --ignored
+	$(TEST) --test end_to_end -- speech::portraits speech::people_footage speech::engine --ignored
 	@echo "make test-long: ok"
 
 lint: $(CONSOLE_TOOLS) ## rustfmt, clippy, ruff, mypy, ShellCheck, tsc, ESLint, layers, file sizes, Cargo profiles, links, stale mutants and unreachable tests
@@ -225,7 +225,7 @@ pictures: setup-test speech ## regenerate the contact sheets, strips and illustr
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, cache, copy, cuts, denoise, everyday, exports, graphics, host, jobs, late, layout, phones, play, points, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, cache, copy, cuts, denoise, everyday, exports, graphics, host, jobs, late, layout, people, phones, play, points, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
 	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY))$(FORMER),--bin s3)
 ifeq ($(ONLY),play)

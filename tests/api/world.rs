@@ -502,7 +502,9 @@ impl Observer for Sights {
     fn node_details(&self) -> BoxFuture<'static, BTreeMap<u64, NodeDetails>> {
         let details = NodeDetails {
             speech_model: "tiny".to_owned(),
-            capabilities: vec!["voice".to_owned(), "provider-of:*:narrator".to_owned()],
+            capabilities: ["voice", "provider-of:*:narrator", "people"]
+                .map(str::to_owned)
+                .into(),
             ..NodeDetails::default()
         };
         Box::pin(async { BTreeMap::from([(NODE.0, details)]) })

@@ -156,6 +156,24 @@ test("blurs and targets are set in the panel, and a target follows a copy", asyn
   await expectValid(page);
 });
 
+test.describe(() => {
+  test.use({ provoked: /status of 422/ });
+  test("a background is removed with one switch, which a scene does not have", async ({ page }) => {
+    const video = { type: "video", id: "talk", source_url: "https://example.invalid/talk.mp4", duration: 1 };
+    await page.goto("/play");
+    await replace(page, { width: 320, height: 180, elements: [{ type: "scene", id: "stage", elements: [video] }] });
+    await row(page, /^talk/).click();
+    await field(page, "Find a field").fill("cutout");
+    await field(page, "Remove background").check();
+    await expectDraft(page).toMatchObject({ elements: [{ elements: [{ remove_background: true }] }] });
+    await expect(page.getByText("framelane models pull people").first()).toBeVisible();
+    await row(page, /^stage/).click();
+    await field(page, "Find a field").fill("background");
+    await expect(field(page, "Background color").first()).toBeVisible();
+    await expect(field(page, "Remove background")).toHaveCount(0);
+  });
+});
+
 test("a value becomes a variable, and literal braces stay literal", async ({ page }) => {
   const { elements, ...canvas } = title({ text: "{{ braces" });
   await page.goto("/play");

@@ -44,10 +44,11 @@ const TEMPLATE: [&str; 8] = [
     "values",
     "variables",
 ];
-/// Fields that need a speech model or a voice, which these servers lack.
-const SPEECH: [&str; 6] = [
+/// Fields that need a model or a voice, which these servers lack.
+const MODELS: [&str; 7] = [
     "language",
     "markup",
+    "remove_background",
     "script",
     "speech",
     "transcript_source",
@@ -211,7 +212,7 @@ impl Pair {
         fields.retain(|field| {
             !TEMPLATE
                 .iter()
-                .chain(&SPEECH)
+                .chain(&MODELS)
                 .any(|name| field.name == *name)
         });
         // One valid edit per name suffices: the search is slow where none exists.

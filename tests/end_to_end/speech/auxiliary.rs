@@ -14,6 +14,7 @@ use framelane_worker::host::auxiliary_labels;
 use serde_json::{Value, json};
 
 use super::super::observe::wait_until;
+use super::stand_ins::faceless_model;
 use super::{ffmpeg, models};
 use crate::support::server::{node, shared_turn};
 
@@ -53,44 +54,6 @@ fn case(label: &str, origin: &Origin) -> Result<Case> {
         composition,
         results,
     })
-}
-
-/// An ONNX model with the outputs of `YuNet`, which finds no face. The field numbers are those of `onnx.proto`.
-fn faceless_model() -> Vec<u8> {
-    let field = |number: u8, content: &[u8]| {
-        let length = content.len();
-        let varint = [length % 128 + 128, length / 128].map(|part| part.to_le_bytes()[0]);
-        [&[number << 3 | 2], &varint[..], content].concat()
-    };
-    let float_tensor = |name: &[u8]| [field(1, name), field(2, &field(1, b"\x08\x01"))].concat();
-    let zeros = [
-        b"\x08\x04\x10\x01".to_vec(),
-        field(8, b"zeros"),
-        field(9, &[0; 16]),
-    ]
-    .concat();
-    let mut graph = [
-        field(2, b"faceless"),
-        field(5, &zeros),
-        field(11, &float_tensor(b"input")),
-    ]
-    .concat();
-    for output in ["cls", "obj", "bbox"] {
-        for stride in [8, 16, 32] {
-            let name = format!("{output}_{stride}").into_bytes();
-            graph.extend(field(
-                1,
-                &[field(1, b"zeros"), field(2, &name), field(4, b"Identity")].concat(),
-            ));
-            graph.extend(field(12, &float_tensor(&name)));
-        }
-    }
-    [
-        b"\x08\x07".to_vec(),
-        field(7, &graph),
-        field(8, b"\x10\x0d"),
-    ]
-    .concat()
 }
 
 fn files(directory: &Path) -> Vec<PathBuf> {

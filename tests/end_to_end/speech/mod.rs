@@ -7,12 +7,16 @@ mod damaged_models;
 mod engine;
 mod faces;
 mod models;
+mod people;
+mod people_cluster;
+mod people_footage;
 mod phrases;
 mod portraits;
 mod provider_faults;
 mod providers;
 mod pull_voices;
 mod retakes;
+mod stand_ins;
 mod tasks;
 mod voices;
 

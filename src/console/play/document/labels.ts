@@ -17,6 +17,7 @@ export function wordsOf(name: string): string {
 /** What people search for in place of these names. */
 const SYNONYMS = new Map([
   ["chroma_key", "green screen greenscreen"],
+  ["remove_background", "cutout cut out person people matte"],
   ["cross_dissolve", "fade crossfade"],
   ["dip_to_black", "fade to black"],
   ["mosaic", "pixelate"],
