@@ -9,6 +9,9 @@ use super::segments::{
 use crate::composition::Element;
 use crate::timeline::Timeline;
 
+/// The longest overlay that gets boundaries, in segments of the usual length.
+const MAX_OVERLAY_STEPS: u64 = 4;
+
 /// Plans the boundaries of one timeline.
 #[derive(Debug)]
 pub struct Boundaries<'a> {
@@ -17,6 +20,7 @@ pub struct Boundaries<'a> {
     keyframes: &'a [Vec<u64>],
     settings: CutSettings,
     shots: Vec<(FrameRange, &'a Element)>,
+    overlays: Vec<FrameRange>,
     pixels: u64,
     /// The longest segment that `segment_pixels` allows.
     max: u64,
@@ -35,6 +39,7 @@ impl<'a> Boundaries<'a> {
             keyframes,
             settings,
             shots: timeline.shots(),
+            overlays: timeline.overlays(),
             pixels,
             max,
             step,
@@ -66,24 +71,59 @@ impl<'a> Boundaries<'a> {
             .collect();
         edges.sort_unstable();
         edges.dedup();
-        let shots = self.split(range, &edges);
+        let shots = self.split(range, &edges).into_iter();
+        let shots = shots.flat_map(|shot| self.split(shot, &self.overlay_edges(shot)));
         if is_short(self.timeline.frames, rate) {
             // Equal parts finish together.
-            return shots.into_iter().flat_map(by_length).collect();
+            return shots.flat_map(by_length).collect();
         }
         let marks: Vec<u64> = between(range, edges)
             .flat_map(|part| self.source_marks(part))
             .collect();
-        let parts = shots.into_iter().flat_map(|shot| self.split(shot, &marks));
+        let parts = shots.flat_map(|shot| self.split(shot, &marks));
         let parts = parts.flat_map(|part| moved(grid(part.count(), self.step), part));
         parts
             .flat_map(|part| moved(equal(part.count(), part.count().div_ceil(self.max)), part))
             .collect()
     }
 
+    /// Where runs of short overlays start and end in a `shot` with footage. The rows of a batch then share the segments
+    /// around a name. Each edge costs a keyframe, so overlays that are less than a segment apart form one run.
+    fn overlay_edges(&self, shot: FrameRange) -> Vec<u64> {
+        let middle = shot.start + shot.count() / 2;
+        let has_footage = self.shots.iter().any(|(frames, element)| {
+            (frames.start..frames.end).contains(&middle)
+                && self.timeline.source_step(element).is_some()
+        });
+        if !has_footage {
+            return Vec::new();
+        }
+        // A longer one, such as a logo, would join all others.
+        let longest = (shot.count() / 2).min(MAX_OVERLAY_STEPS * self.step);
+        let overlays = self.overlays.iter().filter_map(|overlay| {
+            FrameRange::new(overlay.start.max(shot.start), overlay.end.min(shot.end))
+        });
+        let mut runs: Vec<[u64; 2]> = Vec::new();
+        for overlay in overlays.filter(|overlay| overlay.count() <= longest) {
+            let end = overlay.end.max(overlay.start + self.min_frames());
+            match runs.last_mut() {
+                Some([_, run_end]) if overlay.start < *run_end + self.step => {
+                    *run_end = end.max(*run_end);
+                }
+                _ => runs.push([overlay.start, end]),
+            }
+        }
+        runs.concat()
+    }
+
+    /// The shortest part that a boundary may leave.
+    fn min_frames(&self) -> u64 {
+        self.step.div_ceil(4)
+    }
+
     /// Splits `range` at those of the sorted `candidates` that are far enough from its start and from the next one.
     fn split(&self, range: FrameRange, candidates: &[u64]) -> Vec<FrameRange> {
-        let min = self.step.div_ceil(4);
+        let min = self.min_frames();
         let index = |frame| candidates.partition_point(|candidate| *candidate < frame);
         let within = candidates
             .get(index(range.start + min)..index(range.end))

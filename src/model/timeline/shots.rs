@@ -1,4 +1,5 @@
-//! The shots of a timeline: scenes, videos and images that dominate the canvas. Segment boundaries follow them.
+//! The shots of a timeline: scenes, videos and images that dominate the canvas; and its overlays. Segment boundaries
+//! follow them.
 
 use framelane_types::{FrameIndex, FrameRange};
 
@@ -30,6 +31,26 @@ impl Timeline {
             .filter(|element| self.is_shot(element) && !self.composition.is_part_of_mask(element))
             .filter_map(shot)
             .collect()
+    }
+
+    /// The output frames of each visual element that is neither a shot nor captions, sorted by their start.
+    pub(crate) fn overlays(&self) -> Vec<FrameRange> {
+        let is_overlay = |element: &&Element| {
+            let is_captions =
+                matches!(&element.kind, ElementKind::Text(text) if text.style.has_pages());
+            element.is_visible()
+                && element.visual().is_some()
+                && !is_captions
+                && !self.is_shot(element)
+        };
+        let frames = |element| {
+            let (first, last) = self.frames_of_element(element)?;
+            self.in_output(first..last + 1)
+        };
+        let overlays = self.composition.elements.iter().filter(is_overlay);
+        let mut overlays: Vec<_> = overlays.filter_map(frames).collect();
+        overlays.sort_unstable_by_key(|frames| frames.start);
+        overlays
     }
 
     fn is_shot(&self, element: &Element) -> bool {

@@ -114,7 +114,7 @@ fn short_outputs_have_equal_parts_within_each_shot() {
 }
 
 #[test]
-fn scenes_and_transitions_move_boundaries_and_overlays_do_not() {
+fn scenes_and_transitions_move_boundaries_and_overlays_without_footage_do_not() {
     let scene = |time, duration| json!({"type": "scene", "time": time, "duration": duration, "elements": [{"type": "text", "text": "a", "duration": 1}]});
     let logo = json!({"type": "video", "source_url": "http://host/a", "time": 2.5, "duration": 9, "width": "30%", "height": "30%", "z_index": 1});
     let mut body = json!({"elements": [scene(0, 5), scene(5, 17), logo]});
@@ -123,6 +123,53 @@ fn scenes_and_transitions_move_boundaries_and_overlays_do_not() {
     assert_eq!(starts(&body, 60), [0, 165, 285, 405, 525]);
     body["encoding"] = json!({"keyframe_interval": 60});
     assert_eq!(starts(&body, 60), [0, 120, 240, 360, 480, 600]);
+}
+
+/// Clips with a text for each start and duration.
+fn titled(clips: &[(u64, u64)], titles: &[(f64, f64)], text: &str) -> Value {
+    let mut body = sequence(clips);
+    let titles = titles.iter().map(|(time, duration)| json!({"type": "text", "text": text, "time": time, "duration": duration}));
+    body["elements"].as_array_mut().unwrap().extend(titles);
+    body
+}
+
+#[test]
+fn another_name_renders_only_the_frames_that_show_it() {
+    for (frames, titles, expected) in [
+        (420, &[(3.0, 2.0)][..], 60),
+        (1800, &[(13.0, 2.0)], 60),
+        // With a staggered second line, and a flash.
+        (1800, &[(13.0, 2.0), (13.2, 2.0), (40.0, 0.2)], 66 + 30),
+    ] {
+        let [before, after] = ["Ana", "Ben"].map(|name| {
+            let mut body = titled(&[(0, frames)], titles, name);
+            let logo = json!({"type": "shape", "shape": "ellipse", "width": 40, "height": 40, "time": 1, "duration": 60});
+            body["elements"].as_array_mut().unwrap().push(logo);
+            body["duration"] = (frames / 30).into();
+            body
+        });
+        assert_eq!(rendered_again(&before, &after), expected, "{titles:?}");
+    }
+}
+
+#[test]
+fn overlays_displace_no_shot_and_make_few_boundaries() {
+    let clips = [(0, 200), (900, 220)];
+    let near_the_cut = starts(&titled(&clips, &[(6.0, 1.2)], "a"), 60);
+    assert!(
+        near_the_cut.contains(&200) && !near_the_cut.contains(&180),
+        "{near_the_cut:?}"
+    );
+    let plain = starts(&sequence(&[(0, 3600)]), 60).len();
+    for (period, duration) in [(0.5, 0.5), (2.5, 2.4), (2.0, 1.0), (4.0, 0.1)] {
+        let times = (0..).map(|n| (f64::from(n) * period, duration));
+        let titles: Vec<_> = times.take_while(|(time, _)| *time < 115.0).collect();
+        let count = starts(&titled(&[(0, 3600)], &titles, "a"), 60).len();
+        assert!(
+            count <= plain + 1,
+            "{count} segments with a period of {period} s"
+        );
+    }
 }
 
 #[test]
