@@ -55,6 +55,9 @@ impl Timeline {
         view: View,
     ) -> Option<Layer> {
         let mut animated = self.animated(element, at)?;
+        if element.is_keyframed_shape() {
+            self.step_slow_move(element, animated.to_mut().visual_mut()?, at, view);
+        }
         let face = self.face_focus(element, view.footage_time.unwrap_or(at));
         if let Some(focus) = face.or_else(|| self.aimed_focus(element, at)) {
             animated.to_mut().look_mut()?.focus = Some(focus);

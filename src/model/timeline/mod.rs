@@ -70,6 +70,7 @@ mod shown;
 #[cfg(test)]
 mod slide_tests;
 mod slips;
+mod slow_moves;
 mod source;
 mod span;
 mod span_index;
