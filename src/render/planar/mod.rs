@@ -136,11 +136,13 @@ impl PlanarCompositor {
             .map(|draw| draw.bounds)
             .reduce(PixelRect::union)
         {
-            // Blend modes and backdrop filters read the canvas, so it is drawn again with them.
+            // Blend modes and backdrop filters read the canvas, so it is drawn again with them. What changes elsewhere stays out of the key.
+            let region = damage::grown(bounds, graph.region.width, graph.region.height);
+            let within = draws[..end].iter().filter(|draw| draw.bounds.meets(region));
             let group = Graph {
-                region: damage::grown(bounds, graph.region.width, graph.region.height),
+                region,
                 background: graph.background,
-                draws: draws[..end].iter().copied().cloned().collect(),
+                draws: within.copied().cloned().collect(),
             };
             canvas.blend(&self.group_overlay(group, pictures), 1.0);
         }

@@ -106,6 +106,36 @@ fn a_cached_base_gives_the_bytes_of_a_first_frame() {
 }
 
 #[test]
+fn a_cached_panel_follows_a_dot_that_passes_below_it() {
+    let panel = Layer {
+        backdrop: Some(shaders::catalogue::Backdrop {
+            sigma: 3.0,
+            cell: 0.0,
+        }),
+        ..layer((40.0, 40.0), shift(60.0, 10.0))
+    };
+    let mut running = PlanarCompositor::new(MEMORY);
+    // From far outside, through the blur's reach, to the middle.
+    for x in [0.0, 10.0, 38.0, 42.0, 46.0, 52.0, 76.0] {
+        let layers = vec![layer((8.0, 8.0), shift(x, 26.0)), panel.clone()];
+        let pictures = [
+            noise(0, &layers[0], (8, 8), 255),
+            noise(1, &layers[1], (40, 40), 255),
+        ];
+        let graph = Graph::whole(&scene((120, 60), layers), &pictures);
+        let [cached, fresh] =
+            [&mut running, &mut PlanarCompositor::new(MEMORY)].map(|compositor| {
+                samples(&compositor.draw(&graph, &pictures, None).unwrap().unwrap().1)
+            });
+        assert_eq!(cached, fresh, "{x}");
+        let in_rgb =
+            crate::yuv::i420_from_rgba(&CpuCompositor::new(MEMORY).compose(&graph, &pictures));
+        let mut luma = cached.iter().zip(&in_rgb.planes[0].data);
+        assert!(luma.all(|(own, plain)| own.abs_diff(*plain) <= 1), "{x}");
+    }
+}
+
+#[test]
 fn a_photo_that_zooms_within_its_decoration_matches_the_plain_path() {
     use framelane_model::composition::Rgba;
     use framelane_model::scene::{Decoration, Shadow};
