@@ -30,7 +30,7 @@ use framelane_media::{Frame, FrameSource, MediaError, container};
 use framelane_model::composition::WarningCode;
 use framelane_model::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
 use framelane_types::file_kind;
-use svg::Svg;
+pub(crate) use svg::Svg;
 
 pub use animation::Animation;
 pub(crate) use decoded::Decoded;

@@ -4,6 +4,7 @@
 mod shapes;
 mod still_cache;
 mod stills;
+mod vector;
 mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -173,7 +174,7 @@ impl Stage {
     ) -> Result<Picture, E> {
         Ok(match content {
             Content::Video { frame, .. } => Picture::new(id(&content), video(frame)?, layer.area),
-            Content::Still { source } => self.still(layer, source)?,
+            Content::Still { source } => self.still(scene, layer, source)?,
             Content::Scene { .. } => Picture::new(id(&content), video(0)?, layer.area),
             Content::Shape => self.shapes.picture(scene, layer)?,
             Content::Text { text } => self.text(scene, layer, text)?,
@@ -202,12 +203,20 @@ impl Stage {
         self.damaged.contains(&source)
     }
 
-    fn still(&mut self, layer: &Layer, source: Digest) -> Result<Picture, RenderError> {
-        let form = if self.vectors.contains(&source) {
-            Form::Vector(layer.whole_size(self.max_pixels))
+    fn still(
+        &mut self,
+        scene: &Scene,
+        layer: &Layer,
+        source: Digest,
+    ) -> Result<Picture, RenderError> {
+        let (form, window) = if self.vectors.contains(&source) {
+            vector::raster(scene, layer, self.max_pixels)
         } else {
             let size = self.sizes.get(&source);
-            Form::Raster(size.map_or(Level::FULL, |size| Level::of(layer, *size)))
+            (
+                Form::Raster(size.map_or(Level::FULL, |size| Level::of(layer, *size))),
+                None,
+            )
         };
         let file = self.file(source)?.to_owned();
         let still = self
@@ -218,7 +227,11 @@ impl Stage {
         }
         let frame = still.frame;
         let id = id(&(Content::Still { source }, frame.width, frame.height));
-        Ok(Picture::new(id, frame, layer.area))
+        let picture = Picture::new(id, frame, layer.area);
+        Ok(match &window {
+            Some(window) => picture.with_window(window),
+            None => picture,
+        })
     }
 
     fn text(&mut self, scene: &Scene, layer: &Layer, text: Digest) -> Result<Picture, RenderError> {

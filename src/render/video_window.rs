@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use framelane_media::{Frame, PixelFormat, Window, WindowAxis};
 use framelane_model::scene::{Content, Layer, Rect, Scene};
 
+use crate::geometry::Placement;
 use crate::pixels::whole;
 use crate::{Picture, offscreen, shown_size};
 
@@ -28,6 +29,30 @@ pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Op
     {
         return None;
     }
+    let shown = shown_size(layer)?;
+    let reduction = (f64::from(source_size.0) / shown.0).min(f64::from(source_size.1) / shown.1);
+    let (placement, target) = first_placement(layer, (scene.width, scene.height))?;
+    if placement.is_upright() && reduction < SMALL_LAYER {
+        return upright_window(layer, &placement, target);
+    }
+    let [crop_x, crop_y] = crop(layer);
+    Some(Window {
+        columns: oversampled(shown.0, crop_x)?,
+        rows: oversampled(shown.1, crop_y)?,
+    })
+}
+
+/// The visible part of a layer's source, in the pixels of its first target on a `canvas`. `None`: it is not upright there, or
+/// is invisible.
+pub(crate) fn target_window(layer: &Layer, canvas: (u32, u32)) -> Option<Window> {
+    let (placement, target) = first_placement(layer, canvas)?;
+    placement
+        .is_upright()
+        .then(|| upright_window(layer, &placement, target))?
+}
+
+/// The placement of the stand-in on the first target, and that target's size.
+fn first_placement(layer: &Layer, canvas: (u32, u32)) -> Option<(Placement, (u32, u32))> {
     let stand_in = Frame {
         width: STAND_IN,
         height: STAND_IN,
@@ -35,24 +60,21 @@ pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Op
         planes: Vec::new(),
     };
     let (stages, on_canvas) = offscreen::stages(layer, &Picture::new(0, stand_in, layer.area))?;
-    let (placement, width, height) = match stages.first() {
+    Some(match stages.first() {
         Some(stage) => (
-            &stage.instances.first()?.placement,
-            stage.width,
-            stage.height,
+            stage.instances.first()?.placement.clone(),
+            (stage.width, stage.height),
         ),
-        None => (&on_canvas, scene.width, scene.height),
-    };
-    let crop_x = [layer.part.x, layer.part.x + layer.part.width];
-    let crop_y = [layer.part.y, layer.part.y + layer.part.height];
-    let shown = shown_size(layer)?;
-    let reduction = (f64::from(source_size.0) / shown.0).min(f64::from(source_size.1) / shown.1);
-    if !placement.is_upright() || reduction >= SMALL_LAYER {
-        return Some(Window {
-            columns: oversampled(shown.0, crop_x)?,
-            rows: oversampled(shown.1, crop_y)?,
-        });
-    }
+        None => (on_canvas, canvas),
+    })
+}
+
+fn upright_window(
+    layer: &Layer,
+    placement: &Placement,
+    (width, height): (u32, u32),
+) -> Option<Window> {
+    let [crop_x, crop_y] = crop(layer);
     let bounds = placement.bounds(width, height)?;
     let corner = |x: u32, y: u32| placement.to_texel.apply((f64::from(x), f64::from(y)));
     let (left, top) = corner(bounds.x, bounds.y);
@@ -73,6 +95,14 @@ pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Op
     })
 }
 
+fn crop(layer: &Layer) -> [[f64; 2]; 2] {
+    let part = layer.part;
+    [
+        [part.x, part.x + part.width],
+        [part.y, part.y + part.height],
+    ]
+}
+
 /// All of `crop`, for a frame that is `shown` pixels long.
 fn oversampled(shown: f64, crop: [f64; 2]) -> Option<WindowAxis> {
     let pixels = (shown * (crop[1] - crop[0]) * OVERSAMPLING).round();
@@ -84,7 +114,7 @@ fn oversampled(shown: f64, crop: [f64; 2]) -> Option<WindowAxis> {
 }
 
 impl Picture {
-    /// Declares that the frame holds only `window` of the layer's video.
+    /// Declares that the frame holds only `window` of the layer's source.
     #[doc(hidden)]
     #[must_use]
     pub fn with_window(self, window: &Window) -> Self {

@@ -7,6 +7,7 @@
 mod graphics;
 mod outline;
 mod text_units;
+mod vector;
 
 use std::sync::Arc;
 
@@ -192,6 +193,9 @@ pub struct Layer {
     /// Only the people in `content` and `earlier` are kept.
     #[doc(hidden)]
     pub removes_background: bool,
+    /// It is an SVG whose size changes from frame to frame.
+    #[doc(hidden)]
+    pub is_resizing: bool,
 }
 
 /// What a camera sees of a picture in a box.
@@ -391,6 +395,7 @@ impl Layer {
             nested: None,
             backdrop: None,
             removes_background: false,
+            is_resizing: false,
         }
     }
 }

@@ -219,6 +219,7 @@ impl Timeline {
             nested: None,
             backdrop: None,
             removes_background: visual.added().removes_background,
+            is_resizing: is_vector && self.is_resizing(element, at),
         });
         Some(filter_blur::apply(layer, blur))
     }

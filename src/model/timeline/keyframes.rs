@@ -5,7 +5,8 @@ use std::borrow::Cow;
 use super::{Timeline, flex, offset_path};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Element, ElementKind, Fill, Keyframe, Keyframes, Length, PictureLook, Rgba, Size, Visual,
+    Curve, CurveName, Element, ElementKind, Fill, Keyframe, Keyframes, Length, PictureLook, Rgba,
+    Size, Visual,
 };
 
 type Track<T> = Option<Vec<Keyframe<T>>>;
@@ -77,6 +78,31 @@ impl Timeline {
             self.apply_track(&mut element, track, sample.seconds);
         }
         Some(Cow::Owned(element))
+    }
+
+    /// Whether keyframes are changing the size at which an image's source is shown: its own, or a scene's `zoom`.
+    pub(super) fn is_resizing(&self, image: &Element, at: MediaTime) -> bool {
+        let sample = |element| Sample::of(element, at);
+        let zooms = |sample: Sample<'_>| sample.changes(&sample.keys.zoom);
+        let resizes = |sample: Sample<'_>| {
+            let keys = sample.keys;
+            let numbers = [
+                &keys.zoom,
+                &keys.crop_top,
+                &keys.crop_bottom,
+                &keys.crop_left,
+                &keys.crop_right,
+            ];
+            sample.changes(&keys.width)
+                || sample.changes(&keys.height)
+                || numbers.iter().any(|track| sample.changes(track))
+        };
+        sample(image).is_some_and(resizes)
+            || self
+                .composition
+                .ancestors(image)
+                .filter_map(sample)
+                .any(zooms)
     }
 
     /// An element's placement at one time, or after its last keyframe and reflow.
@@ -175,7 +201,23 @@ struct Sample<'a> {
     seconds: f64,
 }
 
-impl Sample<'_> {
+impl<'a> Sample<'a> {
+    fn of(element: &'a Element, at: MediaTime) -> Option<Self> {
+        Some(Self {
+            keys: element.common().keyframes.as_ref()?,
+            seconds: (at - element.common().time).as_f64(),
+        })
+    }
+
+    /// Whether a track is on its way from one value to another.
+    fn changes<T: Copy + PartialEq>(&self, track: &Track<T>) -> bool {
+        let track = track.as_deref().unwrap_or_default();
+        Keyframe::between(track, self.seconds).is_some_and(|between| {
+            let (from, to) = (&track[between.from], &track[between.to]);
+            from.value != to.value && to.at.easing != Curve::Named(CurveName::Hold)
+        })
+    }
+
     fn pixels(&self, track: &Track<Length>, axis: f64) -> Option<f64> {
         Keyframe::interpolate(track.as_ref()?, self.seconds, |length| length.pixels(axis))
     }

@@ -38,7 +38,9 @@ impl Timeline {
                     && let Some(layer) =
                         self.viewed_layer(element, element.common().time, self.output_view())
                 {
-                    (width, height) = layer.whole_size(u64::MAX);
+                    let canvas = self.composition.render_size();
+                    let whole = layer.whole_vector_size(u64::from(canvas.0) * u64::from(canvas.1));
+                    (width, height) = whole.unwrap_or(canvas);
                 }
                 let bytes = u64::from(width) * u64::from(height) * PIXEL;
                 Some((

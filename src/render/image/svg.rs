@@ -23,6 +23,8 @@ use resvg::usvg::{
     Error, Group, ImageHrefResolver, ImageKind, Node, NonZeroRect, Options, Resolvers, Size, Tree,
 };
 
+use shaders::cpu::simd::single;
+
 use super::super::RenderError;
 use crate::pixels::rgba_frame;
 use crate::text::TextEngine;
@@ -52,7 +54,8 @@ const MAX_EMBEDDING: u32 = 4;
 const FAMILY: &str = "Inter";
 
 /// A drawing that was read.
-pub(super) struct Svg {
+#[derive(Debug)]
+pub(crate) struct Svg {
     tree: Tree,
     /// Its own width and height.
     size: (f32, f32),
@@ -62,7 +65,7 @@ pub(super) struct Svg {
 
 impl Svg {
     /// Reads a file. Pictures inside it have at most `max_pixels` each.
-    pub(super) fn open(
+    pub(crate) fn open(
         file: &Path,
         max_pixels: u64,
         text: &TextEngine,
@@ -92,14 +95,31 @@ impl Svg {
     }
 
     /// Draws it `width` × `height` pixels large.
-    pub(super) fn draw(&self, (width, height): (u32, u32)) -> Result<Frame, RenderError> {
-        #[expect(
-            clippy::cast_precision_loss,
-            reason = "a picture's sides are far below 2^23 pixels"
-        )]
-        let scale = (width as f32 / self.size.0, height as f32 / self.size.1);
-        let mut cost = Cost::new((width, height), scale);
-        cost.add(self.tree.root(), 0.0);
+    pub(super) fn draw(&self, size: (u32, u32)) -> Result<Frame, RenderError> {
+        self.draw_part(size, [[0.0, 1.0]; 2])
+    }
+
+    /// The same for the part between two fractions of its width, and two of its height.
+    pub(crate) fn draw_part(
+        &self,
+        (width, height): (u32, u32),
+        [[left, right], [top, bottom]]: [[f64; 2]; 2],
+    ) -> Result<Frame, RenderError> {
+        let whole = (
+            f64::from(width) / (right - left),
+            f64::from(height) / (bottom - top),
+        );
+        let transform = Transform::from_row(
+            single(whole.0) / self.size.0,
+            0.0,
+            0.0,
+            single(whole.1) / self.size.1,
+            single(-left * whole.0),
+            single(-top * whole.1),
+        );
+        let mut cost = Cost::new((width, height), transform);
+        let is_plain = true;
+        cost.add(self.tree.root(), 0.0, is_plain);
         if cost.work > MOST_WORK || cost.held > MOST_HELD {
             let message = format!(
                 "the SVG is too complex to rasterise at {width}×{height}: the limits are \
@@ -109,7 +129,6 @@ impl Svg {
         }
         let mut pixels = Pixmap::new(width, height)
             .ok_or_else(|| RenderError::Picture("the SVG has no size".to_owned()))?;
-        let transform = Transform::from_scale(scale.0, scale.1);
         resvg::render(&self.tree, transform, &mut pixels.as_mut());
         Ok(rgba_frame(width, height, pixels.take()))
     }
@@ -288,17 +307,17 @@ fn whole(length: f32) -> u32 {
 
 /// What drawing takes, in pixels, before anything is drawn.
 struct Cost {
-    scale: (f64, f64),
-    canvas: f64,
+    transform: Transform,
+    canvas: (f64, f64),
     work: f64,
     held: f64,
 }
 
 impl Cost {
-    fn new((width, height): (u32, u32), scale: (f32, f32)) -> Self {
+    fn new((width, height): (u32, u32), transform: Transform) -> Self {
         Self {
-            scale: (scale.0.into(), scale.1.into()),
-            canvas: f64::from(width) * f64::from(height),
+            transform,
+            canvas: (width.into(), height.into()),
             work: 0.0,
             held: 0.0,
         }
@@ -307,13 +326,26 @@ impl Cost {
     /// Pixels of a place; what lies outside the canvas is not drawn, but `around` it may be worked on.
     fn area(&self, place: Option<NonZeroRect>, around: f64) -> f64 {
         let area = place.map_or(0.0, |place| {
-            f64::from(place.width()) * self.scale.0 * f64::from(place.height()) * self.scale.1
+            let scale = f64::from(self.transform.sx) * f64::from(self.transform.sy);
+            f64::from(place.width()) * f64::from(place.height()) * scale
         });
-        area.clamp(0.0, self.canvas * around)
+        area.clamp(0.0, self.canvas.0 * self.canvas.1 * around)
     }
 
-    /// Adds a group, above canvases of `held` pixels.
-    fn add(&mut self, group: &Group, held: f64) {
+    /// Whether a place in the drawing's coordinates misses the canvas.
+    fn is_outside(&self, place: Option<NonZeroRect>) -> bool {
+        place
+            .and_then(|place| place.transform(self.transform))
+            .is_some_and(|place| {
+                place.right().min(place.bottom()) < 0.0
+                    || f64::from(place.left()) > self.canvas.0
+                    || f64::from(place.top()) > self.canvas.1
+            })
+    }
+
+    /// Adds a group, above canvases of `held` pixels. `is_plain`: it is drawn where its bounds say, and not for a filter,
+    /// mask or pattern.
+    fn add(&mut self, group: &Group, held: f64, is_plain: bool) {
         if self.work > MOST_WORK {
             return;
         }
@@ -333,11 +365,16 @@ impl Cost {
             let steps = filter.nodes().iter().map(|node| weight(&node.primitive));
             self.work += region * steps.sum::<f64>();
         }
+        let is_plain = is_plain && group.filters().is_empty();
         for node in group.children() {
-            self.work += LEAST_WORK + self.area(node.abs_layer_bounding_box(), 1.0);
+            self.work += LEAST_WORK;
+            let place = node.abs_layer_bounding_box();
+            if !(is_plain && matches!(node, Node::Path(_)) && self.is_outside(place)) {
+                self.work += self.area(place, 1.0);
+            }
             match node {
-                Node::Group(group) => self.add(group, held),
-                Node::Text(text) => self.add(text.flattened(), held),
+                Node::Group(group) => self.add(group, held, is_plain),
+                Node::Text(text) => self.add(text.flattened(), held, false),
                 Node::Image(image) => {
                     let size = image.size();
                     self.work += f64::from(size.width()) * f64::from(size.height()) * 4.0;
@@ -346,7 +383,7 @@ impl Cost {
             }
             node.subroots(|root| {
                 self.work += self.area(node.abs_layer_bounding_box(), 1.0);
-                self.add(root, held);
+                self.add(root, held, false);
             });
         }
     }

@@ -17,6 +17,11 @@ pub(super) enum Form {
     Raster(Level),
     /// An SVG at this size, in the fonts of the current run.
     Vector((u32, u32)),
+    /// The same for the part between `edges`: the bits of fractions of its width, and of its height.
+    VectorWindow {
+        size: (u32, u32),
+        edges: [[u64; 2]; 2],
+    },
 }
 
 #[derive(Debug, Clone)]

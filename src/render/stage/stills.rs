@@ -2,13 +2,14 @@
 
 use std::collections::HashSet;
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 
 use framelane_model::scene::Rect;
 use framelane_types::Digest;
 
 use super::still_cache::{Form, Key, StillCache, Value};
 use crate::RenderError;
-use crate::image::{Level, Still, crop_edges, decode_image, decode_raster, draw_svg};
+use crate::image::{Level, Still, Svg, crop_edges, decode_image, decode_raster, draw_svg};
 use crate::text::TextEngine;
 
 /// Bytes of decoded stills that are kept where no other bound is set.
@@ -22,6 +23,8 @@ pub(super) struct Stills {
     max_pixels: u64,
     /// The reductions and crops that need the full size. Such a reduction may be evicted.
     sharp_crops: HashSet<(Key, [u64; 4])>,
+    /// The SVG of the latest window. A moving window needs it in every frame.
+    parsed: Mutex<Option<(Digest, Svg)>>,
 }
 
 impl Stills {
@@ -31,6 +34,7 @@ impl Stills {
             budget: DEFAULT_BUDGET,
             max_pixels,
             sharp_crops: HashSet::new(),
+            parsed: Mutex::default(),
         }
     }
 
@@ -42,6 +46,10 @@ impl Stills {
     }
 
     pub(super) fn start_frame(&self) {
+        // A window that the previous frame did not show is unlikely to return.
+        self.cache.trim(0, |entry| {
+            !entry.is_shown && matches!(entry.key.1, Form::VectorWindow { .. })
+        });
         for entry in self.cache.entries().iter_mut() {
             entry.is_shown = false;
         }
@@ -110,6 +118,19 @@ impl Stills {
                 frame: draw_svg(file, size, max_pixels, text)?,
                 is_damaged: false,
             }),
+            (Form::VectorWindow { size, edges }, _) => {
+                let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
+                let svg = match parsed.take().filter(|(own, _)| *own == source) {
+                    Some((_, svg)) => svg,
+                    None => Svg::open(file, max_pixels, text)?,
+                };
+                let frame = svg.draw_part(size, edges.map(|axis| axis.map(f64::from_bits)))?;
+                *parsed = Some((source, svg));
+                Value::Still(Still {
+                    frame,
+                    is_damaged: false,
+                })
+            }
             (Form::Raster(level), decoded) if level != Level::FULL => {
                 let decoded = decoded.map_or_else(|| decode_raster(file, max_pixels), Ok)?;
                 let reduced = decoded.reduced(level, max_pixels);

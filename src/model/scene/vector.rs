@@ -1,0 +1,40 @@
+//! Whether an SVG is rasterised as a whole, and at which size.
+
+use super::{LONGEST_SIDE, Layer};
+
+/// The largest raster of a whole SVG: 8K. A pan over one that fits needs no second raster.
+const MAX_WHOLE_PIXELS: f64 = 7680.0 * 4320.0;
+/// The same while it is resized, in canvases. Beyond that, rasterising the visible part of each frame costs less.
+const MAX_RESIZING_CANVASES: f64 = 4.0;
+
+impl Layer {
+    /// The size of the raster of the layer's whole SVG, on a canvas of so many pixels. `None`: that would be too large, so
+    /// only the visible part is rasterised.
+    #[doc(hidden)]
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "within limits, and no less than one"
+    )]
+    pub fn whole_vector_size(&self, canvas_pixels: u64) -> Option<(u32, u32)> {
+        let side = |length: f64, part: f64| {
+            let exact = (length / part.max(1e-6) * self.detail).max(1.0);
+            // Steps of √2, so that many frames share a raster.
+            let stepped = || libm::exp2((2.0 * libm::log2(exact)).ceil() / 2.0).ceil();
+            if self.is_resizing {
+                stepped()
+            } else {
+                exact.round()
+            }
+        };
+        let width = side(self.area.width, self.part.width);
+        let height = side(self.area.height, self.part.height);
+        let most = if self.is_resizing {
+            MAX_WHOLE_PIXELS.min(MAX_RESIZING_CANVASES * canvas_pixels as f64)
+        } else {
+            MAX_WHOLE_PIXELS
+        };
+        (width.max(height) <= LONGEST_SIDE && width * height <= most)
+            .then_some((width as u32, height as u32))
+    }
+}
