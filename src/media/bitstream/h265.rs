@@ -187,6 +187,48 @@ pub(super) fn sps(form: Form, config: &[u8], packet: &[u8]) -> Option<(Coded, Sp
     })
 }
 
+/// The highest `TemporalId` that an SPS allows.
+fn highest_layer(sps: &[u8]) -> Option<u8> {
+    Some(sps.get(2)? >> 1 & 7)
+}
+
+/// That of all SPSs in a sample description.
+fn declared_highest_layer(form: Form, config: &[u8]) -> Option<u8> {
+    let sets = match form {
+        Form::Lengths(_) => record_units(config),
+        Form::StartCodes => units(form, config).collect(),
+    };
+    sets.into_iter()
+        .filter(|unit| kind(unit) == Some(33))
+        .filter_map(highest_layer)
+        .max()
+}
+
+/// Whether `packet` has an SPS with more temporal layers than the sample description.
+#[cfg(any(feature = "gst", test))]
+pub(super) fn adds_layers(form: Form, config: &[u8], packet: &[u8]) -> bool {
+    let mut sets = units(form, packet).filter(|unit| kind(unit) == Some(33));
+    sets.any(|sps| highest_layer(sps) > declared_highest_layer(form, config))
+}
+
+/// Slices of a sub-layer non-reference picture (§7.4.2.2), beside delimiters, filler, SEI and Dolby Vision's metadata. Higher
+/// temporal layers may still refer to such a picture, so it must be in the highest.
+pub(super) fn is_disposable(form: Form, config: &[u8], packet: &[u8]) -> bool {
+    let mut has_slices = false;
+    let is_alone = units(form, packet).all(|unit| match (kind(unit), unit) {
+        (Some(0 | 2 | 4 | 6 | 8), [first, second, ..]) => {
+            has_slices = true;
+            // `nuh_layer_id` is 0, and `nuh_temporal_id_plus1` follows it.
+            first & 1 == 0
+                && declared_highest_layer(form, config)
+                    .is_some_and(|highest| *second == highest + 1)
+        }
+        (Some(35 | 38..=40 | 62), _) => true,
+        _ => false,
+    });
+    is_alone && has_slices
+}
+
 /// IDR and BLA pictures close a group (what leans across a BLA is not output); CRA opens one.
 pub(super) fn entry(form: Form, packet: &[u8]) -> Entry {
     for unit in units(form, packet) {
@@ -202,6 +244,20 @@ pub(super) fn entry(form: Form, packet: &[u8]) -> Entry {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_non_reference_pictures_of_the_highest_layer_are_disposable() {
+        let sps = |highest: u8| [0, 0, 1, 33 << 1, 1, highest << 1 | 1];
+        let slice = |kind: u8, layer: u8| [0, 0, 1, kind << 1, layer + 1, 9];
+        let at = |config: &[u8], packet: &[u8]| is_disposable(Form::StartCodes, config, packet);
+        assert!(at(&sps(0), &slice(0, 0)) && at(&sps(1), &slice(2, 1)));
+        assert!(!at(&sps(0), &slice(1, 0)) && !at(&sps(1), &slice(0, 0)) && !at(&[], &slice(0, 0)));
+        assert!(!at(&sps(0), &[sps(0), slice(0, 0)].concat()));
+        assert_eq!(
+            [0, 1].map(|highest| adds_layers(Form::StartCodes, &sps(0), &sps(highest))),
+            [false, true]
+        );
+    }
 
     #[test]
     fn pictures_say_whether_they_close_their_group() {

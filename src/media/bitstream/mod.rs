@@ -166,15 +166,25 @@ pub fn is_hidden(codec: &Codec, packet: &[u8]) -> bool {
 }
 
 /// Whether `packet` holds one picture that no other leans on, and nothing else: decoding without it changes no other
-/// picture. Only H.264 says so in a way that needs no other packet (`nal_ref_idc` 0, ISO 14496-10 §7.4.1).
+/// picture. H.264 says so by `nal_ref_idc` 0 (ISO 14496-10 §7.4.1), and H.265 by the type and temporal layer.
 #[must_use]
 pub fn is_disposable(codec: &Codec, config: &[u8], packet: &[u8]) -> bool {
     match codec {
         Codec::H264 | Codec::H264ByteStream => {
             h264::is_disposable(nal::form(codec, config), packet)
         }
+        Codec::H265 | Codec::H265ByteStream => {
+            h265::is_disposable(nal::form(codec, config), config, packet)
+        }
         _ => false,
     }
+}
+
+/// Whether the parameter sets in `packet` make [`is_disposable`] unreliable for the packets after it.
+#[cfg(feature = "gst")]
+pub(crate) fn adds_temporal_layers(codec: &Codec, config: &[u8], packet: &[u8]) -> bool {
+    matches!(codec, Codec::H265 | Codec::H265ByteStream)
+        && h265::adds_layers(nal::form(codec, config), config, packet)
 }
 
 /// The parameter sets in a packet of an Annex B stream, with start codes. `None` if it has no SPS.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::super::bitstream::{Entry, SpsCrop, is_disposable};
-use super::super::container::{Description, Input, Packets, Track};
+use super::super::container::{Codec, Description, Input, Packets, Track};
 use super::super::{Frame, FrameSource, MediaError, Window};
 use super::develop::Development;
 use super::opened::{Opened, Pictured, entry};
@@ -70,6 +70,8 @@ pub(super) struct VideoReader {
 struct Running {
     stream: Stream,
     is_selected: bool,
+    /// It skips H.265 pre-roll. Damage in H.265 shows recycled buffers, whose content that changes.
+    is_fragile: bool,
     /// The packet it began at, and the one before which it ends.
     from: usize,
     until: Option<usize>,
@@ -293,6 +295,8 @@ impl VideoReader {
         self.stream = Some(Running {
             stream,
             is_selected,
+            is_fragile: skip_below > 0
+                && matches!(description.codec, Codec::H265 | Codec::H265ByteStream),
             from,
             until,
             counted,
@@ -481,6 +485,13 @@ impl VideoReader {
                 self.fall_back(reason);
                 let from = self.entry_for(packet, 0)?;
                 self.begin(from, packet)?;
+            }
+            if let Some(running) = self
+                .stream
+                .take_if(|one| one.is_fragile && one.stream.has_errors())
+            {
+                self.skips_preroll = false;
+                self.begin(running.from, packet)?;
             }
             if let Some(picture) = self.picture(mark).cloned() {
                 // No substitute is needed, and a 4K HDR frame holds 24 MiB.

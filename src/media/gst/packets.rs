@@ -8,7 +8,9 @@ use gstreamer as gst;
 use gstreamer_app as gst_app;
 
 use super::super::bitstream::SpsCrop;
-use super::super::container::{Addition, Codec, Contents, Input, Packet, Packets, Track};
+use super::super::container::{
+    Addition, Codec, Contents, Description, Input, Packet, Packets, Track,
+};
 use super::super::{MediaError, bitstream};
 use super::coded::PacketForm;
 
@@ -106,6 +108,8 @@ struct Cursor {
     bytes: Vec<u8>,
     /// How often the decoder has dropped the first packet.
     retries: u32,
+    /// An in-band SPS has contradicted the sample description, so no packet is left out.
+    feeds_all: bool,
 }
 
 /// An `appsrc` with `caps` that hands out the packets of `feeding`.
@@ -129,6 +133,7 @@ pub(super) fn source(
         description: None,
         bytes: Vec::new(),
         retries: 0,
+        feeds_all: false,
         feeding,
     });
     let failed = Arc::clone(fault);
@@ -213,16 +218,15 @@ impl Cursor {
                     .as_ref()
                     .and_then(|ranks| ranks.get(index));
                 let is_preroll = rank.is_some_and(|rank| *rank < self.feeding.skip_below);
-                if (is_preroll || self.feeding.until.is_some_and(|until| index + 1 < until))
-                    && let Some(description) =
-                        track.descriptions.get(usize::from(packet.description))
-                    && bitstream::is_disposable(
-                        &description.codec,
-                        &description.config,
-                        &self.bytes,
-                    )
-                {
-                    continue;
+                if let Some(Description { codec, config, .. }) = track.description(index) {
+                    self.feeds_all |= packet.flags.is_sync
+                        && bitstream::adds_temporal_layers(codec, config, &self.bytes);
+                    if (is_preroll || self.feeding.until.is_some_and(|until| index + 1 < until))
+                        && !self.feeds_all
+                        && bitstream::is_disposable(codec, config, &self.bytes)
+                    {
+                        continue;
+                    }
                 }
             }
             if packet.flags.is_sync

@@ -145,6 +145,11 @@ impl Pictures {
             }
         }
     }
+
+    /// Whether the decoder has found errors in any packet so far.
+    pub(super) fn has_errors(&self) -> bool {
+        self.errors.any()
+    }
 }
 
 /// Makes each large frame wait in the decoder's thread until the result sends a demand, or is dropped.

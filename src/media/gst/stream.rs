@@ -82,6 +82,11 @@ impl Stream {
         })
     }
 
+    /// Whether the decoder has found errors in any packet so far.
+    pub(super) fn has_errors(&self) -> bool {
+        matches!(&self.pictures, Source::Library(pictures) if pictures.has_errors())
+    }
+
     /// The next picture, or `None` at the end.
     pub(super) fn next(&mut self) -> Result<Option<Decoded>, MediaError> {
         let next = match &mut self.pictures {
