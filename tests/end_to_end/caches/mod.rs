@@ -6,6 +6,7 @@ mod edits;
 mod faults;
 mod fields;
 mod origins;
+mod personal;
 mod placement;
 mod previews;
 mod ranges;
