@@ -246,6 +246,18 @@ impl ApiError {
         Self::new(Code::NotFound, format!("There is no such {what}."))
     }
 
+    /// No route has this path.
+    pub(crate) fn unknown_route(path: &str) -> Self {
+        if path.len() > 1 && path.ends_with('/') {
+            Self::new(
+                Code::NotFound,
+                "There is no such route; remove the slash at the end of the path.",
+            )
+        } else {
+            Self::not_found("route")
+        }
+    }
+
     /// The path with its query is longer than the limit.
     pub(crate) fn uri_too_long() -> Self {
         Self::new(

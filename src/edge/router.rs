@@ -3,6 +3,7 @@
 //! unsupported task types are left out.
 
 use axum::extract::Request;
+use axum::http::Uri;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::IntoResponse;
 use axum::routing::post;
@@ -177,7 +178,7 @@ fn guarded_admin_routes(edge: &Edge) -> OpenApiRouter<Edge> {
 fn finished(routes: OpenApiRouter<Edge>, edge: Edge) -> Router {
     let (router, described) = routes.split_for_parts();
     let document = Document::new(described, edge.config().clone());
-    let router = router.fallback(|| async { ApiError::not_found("route") });
+    let router = router.fallback(|uri: Uri| async move { ApiError::unknown_route(uri.path()) });
     enveloped(router.with_state(edge).layer(Extension(document)))
 }
 

@@ -146,6 +146,17 @@ async fn bad_keys_parameters_and_routes_get_theirs() {
 }
 
 #[tokio::test]
+async fn a_trailing_slash_is_named() {
+    let world = World::new();
+    for (path, is_named) in [("/v1/renders/", true), ("/v1/hooks", false)] {
+        let error = &world.get(path).await.json()["error"];
+        assert_eq!(error["code"], "not_found");
+        let message = error["message"].as_str().expect("a message");
+        assert_eq!(message.contains("remove the slash"), is_named, "{message}");
+    }
+}
+
+#[tokio::test]
 async fn a_method_a_route_does_not_take_is_a_405_that_names_those_it_does() {
     let world = World::new();
     let answer = world

@@ -78,7 +78,7 @@ impl Json {
             .deserialize(&mut deserializer)
             .and_then(|value| deserializer.end().map(|()| value))
             .map_err(|error| ParseError {
-                message: error.to_string(),
+                message: explained(&error, bytes),
             })?;
         Ok(Self::new(value))
     }
@@ -222,6 +222,41 @@ impl<'de> Visitor<'de> for Strict<'_> {
     }
 }
 
+/// The parser's message. For mistakes that it names in jargon, it says what was done and what to do instead.
+fn explained(error: &serde_json::Error, bytes: &[u8]) -> String {
+    let message = error.to_string();
+    let (mistake, remedy) = if message.starts_with("control character") {
+        (
+            "a string contains a raw line break or another control character",
+            "write a line break as \\n, or build the body with a JSON library",
+        )
+    } else if message.starts_with("invalid unicode code point") && str::from_utf8(bytes).is_err() {
+        (
+            "a string is not UTF-8",
+            "encode the body as UTF-8, not as Latin-1 or Windows-1252",
+        )
+    } else if [
+        "lone leading surrogate",
+        "unexpected end of hex escape",
+        "invalid unicode code point",
+    ]
+    .iter()
+    .any(|start| message.starts_with(start))
+    {
+        (
+            "a string has half of a character, such as an emoji,",
+            "shorten texts by characters, not by UTF-16 code units",
+        )
+    } else {
+        return message;
+    };
+    format!(
+        "{mistake} at line {} column {}; {remedy}",
+        error.line(),
+        error.column()
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -237,6 +272,23 @@ mod tests {
             .map(|order| text.encode_utf16().flat_map(order).collect());
         for bytes in utf16.into_iter().chain([text.as_bytes().to_vec()]) {
             assert_eq!(Json::parse(&bytes).expect("JSON").value()["text"], "é😀");
+        }
+    }
+
+    #[test]
+    fn common_mistakes_in_strings_are_named_with_their_remedy() {
+        for (body, remedy) in [
+            (&b"[\"one\ntwo\"]"[..], "write a line break as \\n"),
+            (b"[\"caf\xe9\"]", "encode the body as UTF-8"),
+            (br#"["a\ud83d"]"#, "shorten texts by characters"),
+            (br#"["\ud83d\u0041"]"#, "shorten texts by characters"),
+            (br#"["\ude00a"]"#, "shorten texts by characters"),
+        ] {
+            let message = Json::parse(body).expect_err(remedy).message;
+            assert!(
+                message.contains(remedy) && message.contains(" column "),
+                "{message}"
+            );
         }
     }
 

@@ -196,6 +196,30 @@ fn an_unsupported_field_is_rejected_with_its_alternative() {
             "`shadow_blur`",
         ),
         (
+            json!({"type": "text", "text": "a", "duration": 1, "background": "#000"}),
+            "belongs in background_color",
+        ),
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "stroke": "black"}),
+            "belongs in stroke_color",
+        ),
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "shadow": "red"}),
+            "belongs in shadow_color",
+        ),
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "uppercase": true}),
+            "text_transform",
+        ),
+        (
+            json!({"type": "text", "text": "a", "duration": 1, "max_chars": 20}),
+            "max_words",
+        ),
+        (
+            json!({"type": "video", "source_url": "http://a.example/v", "reverse": true}),
+            "cannot play backwards",
+        ),
+        (
             json!({"type": "video", "source_url": "http://a.example/v", "in_point": "00:01:01,1"}),
             "write 61.1, or pass the time in a variable of type duration",
         ),

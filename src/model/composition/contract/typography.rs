@@ -13,7 +13,9 @@ use crate::composition::fields::adapters::{Anything, Array, Computed};
 use crate::composition::fields::css::Viewport;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
-use crate::composition::fields::numbers::{Bool, Integer, Number, Percent, Seconds};
+use crate::composition::fields::numbers::{
+    Bool, BoolBesideColor, Integer, Number, Percent, Seconds,
+};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled};
@@ -101,13 +103,13 @@ object! {
         /// Vertical padding of the text background, in pixels or percent of the box's shorter side.
         y_padding: Length, or "0" = DISTANCE;
         /// Draws a background behind the text, rounded by `border_radius`. Not allowed with `stroke`.
-        background: bool, or "false" = Bool;
+        background: bool, or "false" = BoolBesideColor("background_color, with \"background\": true");
         /// Draws hollow text: the outline without the fill. For filled text with an outline, set only `stroke_color`
         /// and `stroke_width`.
-        stroke: bool, or "false" = Bool;
+        stroke: bool, or "false" = BoolBesideColor("stroke_color, with stroke_width");
         /// Draws a soft drop shadow in 50% black. Setting `shadow_color` replaces it with a custom shadow.
         /// Not allowed with `stroke`.
-        shadow: bool, or "false" = Bool;
+        shadow: bool, or "false" = BoolBesideColor("shadow_color");
         /// Word-by-word (karaoke) caption animation.
         word_animation: WordAnimation, optional = Nested::<WordAnimation>::NEW;
         /// Name of a per-character text animation, such as `typewriter`; `GET /v1/capabilities` lists them. An unknown

@@ -39,6 +39,36 @@ impl Kind for Bool {
     }
 }
 
+/// A [`Bool`] that is often given a colour, which belongs in the named field.
+pub(crate) struct BoolBesideColor(pub(crate) &'static str);
+
+impl Described for BoolBesideColor {
+    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
+        Bool.schema(definitions)
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        Bool.another()
+    }
+}
+
+impl Kind for BoolBesideColor {
+    type Given = bool;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<bool> {
+        if value
+            .as_str()
+            .is_none_or(|text| text.parse::<bool>().is_ok())
+        {
+            return Bool.read(value, path, report);
+        }
+        let mut misfit = Misfit::of_type("true or false", value);
+        misfit.message = format!("{}; a colour belongs in {}", misfit.message, self.0);
+        keep(Err(misfit), path, report)
+    }
+}
+
 /// A whole number.
 pub(crate) struct Integer<T> {
     /// Least value.
