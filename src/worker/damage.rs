@@ -18,6 +18,8 @@ const ELEMENTS: usize = 100;
 /// Damage that lies closer together than this, in nanoseconds, is one span.
 const TOGETHER: i64 = 200_000_000;
 const NAME: Name = *b"framelane damage";
+/// That of the box for uncertain mattes, which older builds skip.
+const MATTES: Name = *b"framelane mattes";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Damage {
@@ -47,7 +49,7 @@ impl Spans {
         }
     }
 
-    /// Adds all of another, which lies later.
+    /// Appends the spans of a later segment.
     fn extend(&mut self, later: &Self) {
         for (element, spans) in &later.0 {
             for &(from, to) in spans {
@@ -101,7 +103,7 @@ impl Damage {
         !self.damaged.0.is_empty()
     }
 
-    /// Adds all of another, which lies later.
+    /// Appends the spans of a later segment.
     pub(super) fn extend(&mut self, later: &Self) {
         self.damaged.extend(&later.damaged);
         self.uncertain.extend(&later.uncertain);
@@ -117,18 +119,26 @@ impl Damage {
 
     /// Writes it at the end of a file of boxes, unless it is empty.
     pub(super) fn append_to(&self, file: &Path) -> std::io::Result<()> {
-        if *self == Self::default() {
-            return Ok(());
+        for (name, spans) in [(&NAME, &self.damaged), (&MATTES, &self.uncertain)] {
+            if !spans.0.is_empty() {
+                carried::append(file, name, &serde_json::to_vec(spans)?)?;
+            }
         }
-        carried::append(file, &NAME, &serde_json::to_vec(self)?)
+        Ok(())
     }
 
     /// The damage that a file of boxes carries; empty if it carries none.
     pub(super) fn of(file: &Path) -> std::io::Result<Self> {
-        match carried::read(file, &NAME)? {
-            Some(payload) => Ok(serde_json::from_slice(&payload)?),
-            None => Ok(Self::default()),
-        }
+        let read = |name| -> std::io::Result<Spans> {
+            match carried::read(file, name)? {
+                Some(payload) => Ok(serde_json::from_slice(&payload)?),
+                None => Ok(Spans::default()),
+            }
+        };
+        Ok(Self {
+            damaged: read(&NAME)?,
+            uncertain: read(&MATTES)?,
+        })
     }
 
     /// One warning for each span.
@@ -192,6 +202,20 @@ mod tests {
         assert_eq!(warnings.len(), 2);
         assert_eq!(warnings[0].path, "elements[3]");
         assert_eq!((warnings[0].from, warnings[0].to), (Some(1.0), Some(1.08)));
+    }
+
+    #[test]
+    fn the_box_of_released_builds_is_read_and_written_beside_that_of_mattes() {
+        const RELEASED: &[u8] = br#"{"3":[[0,40]]}"#;
+        let [old, new] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
+        carried::append(old.path(), b"framelane damage", RELEASED).unwrap();
+        let mut damage = Damage::default();
+        damage.add(3, 0, 40);
+        assert_eq!(Damage::of(old.path()).unwrap(), damage);
+        damage.add_uncertain(1, 40, 80);
+        damage.append_to(new.path()).unwrap();
+        assert_eq!(carried::read(new.path(), &NAME).unwrap().unwrap(), RELEASED);
+        assert_eq!(Damage::of(new.path()).unwrap(), damage);
     }
 
     #[test]
