@@ -60,6 +60,11 @@ const FALLBACKS: &[&str] = &[
     "Noto Sans Math",
     "Noto Sans Symbols",
     "Noto Sans Symbols2",
+    "Noto Sans Oriya",
+    "Noto Sans Meetei Mayek",
+    "Noto Sans Ol Chiki",
+    "Noto Sans Thaana",
+    "Noto Sans Tifinagh",
     EMOJI_FAMILY,
 ];
 /// From this weight on text is bold: a family without such a face has its letters thickened.

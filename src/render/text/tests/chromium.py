@@ -34,6 +34,7 @@ FAMILIES = {
     "Noto Sans Lao": "noto/NotoSansLao-Regular.ttf",
     "Noto Sans Myanmar": "noto/NotoSansMyanmar-Regular.ttf",
     "Noto Sans Tamil": "noto/NotoSansTamil-Regular.ttf",
+    "Noto Sans Oriya": "noto/NotoSansOriya-Regular.ttf",
 }
 
 # Width of the box and text.
@@ -46,6 +47,7 @@ CASES = [
     (520, "ऋषियों को सताने वाले दुष्ट राक्षसों के राजा रावण का सर्वनाश।"),
     (520, "বিষণ্ন ঔদাসীন্যে ঊষাবৌদি বাংলাভাষায় প্রচলিত গল্পটি।"),
     (520, "யாதும் ஊரே யாவரும் கேளிர் தீதும் நன்றும் பிறர்தர வாரா."),
+    (520, "ସବୁ ମନୁଷ୍ୟ ଜନ୍ମକାଳରୁ ସ୍ୱାଧୀନ ଓ ସେମାନଙ୍କର ମର୍ଯ୍ୟାଦା ସମାନ"),
     (520, "เป็นมนุษย์สุดประเสริฐเลิศคุณค่า กว่าบรรดาฝูงสัตว์เดรัจฉาน"),
     (520, "ມະນຸດທຸກຄົນເກີດມາມີກຽດສັກສີສິດທິເສລີພາບ"),
     # Ours has more compounds in its dictionary; here a line ends where both see a word's end.

@@ -186,3 +186,10 @@ fn a_family_without_bold_and_italic_is_thickened_and_slanted() {
     let (upright, italic) = (ink(FontStyle::Normal, "l"), ink(FontStyle::Italic, "l"));
     assert!(italic.1 > upright.1 + 4.0, "{italic:?} {upright:?}");
 }
+
+#[test]
+fn the_scripts_of_official_languages_have_a_bundled_font() {
+    for text in ["ଓଡ଼ିଆ ଭାଷା", "ꯃꯤꯇꯩ ꯂꯣꯟ", "ᱥᱟᱱᱛᱟᱲᱤ", "ދިވެހި", "ⵜⴰⵎⴰⵣⵉⵖⵜ"] {
+        assert_eq!(TextEngine::new().notices(&style(text)), [], "{text}");
+    }
+}
