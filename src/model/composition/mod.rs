@@ -28,6 +28,7 @@ pub mod time;
 pub(crate) mod timing_order;
 mod values;
 mod warning_codes;
+pub(crate) mod writing;
 
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
@@ -86,3 +87,5 @@ pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};
 #[doc(hidden)]
 pub use warning_codes::{WarningCode, WarningSeverity};
+#[doc(hidden)]
+pub use writing::{HanForms, Writing};

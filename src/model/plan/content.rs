@@ -386,6 +386,14 @@ mod tests {
     }
 
     #[test]
+    fn the_han_forms_of_a_locale_change_the_keys_of_texts() {
+        let before = body("https://example.com/a", "cross_dissolve");
+        let mut after = before.clone();
+        after["locale"] = json!("ja-JP");
+        assert_eq!(changed(&before, &after), [0]);
+    }
+
+    #[test]
     fn the_audio_key_covers_gain_keyframes_ducking_and_loudness() {
         let clip =
             |id: &str| json!({"type": "audio", "id": id, "source_url": "https://example.com/a"});

@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 26;
+pub const VERSION: u32 = 27;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -122,8 +122,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                26,
-                "267f89bfda713df5fb47a196e060d924a011e90b0a8ebf8e67a10015042eda1f"
+                27,
+                "ac2696b8ded40477859da0dbbcaffe3c26b5650423458cd775880d3494b2af97"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

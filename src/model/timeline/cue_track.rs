@@ -8,8 +8,9 @@ use super::cues::{millis, words};
 use super::keywords::{self, Keyword, Keywords};
 use super::subtitles::Cue;
 use super::{Caption, TextMeasure, paging};
-use crate::composition::TextStyle;
 use crate::composition::time::MediaTime;
+use crate::composition::writing::CueContext;
+use crate::composition::{TextStyle, Writing};
 
 /// Captions of a file that a text shows at once, one below the other.
 const AT_ONCE: usize = 8;
@@ -56,6 +57,7 @@ impl Track<'_> {
 pub(super) struct StyledCue<'a> {
     pub(super) cue: Cue,
     pub(super) keywords: Vec<Keyword<'a>>,
+    pub(super) writing: Option<Writing>,
 }
 
 /// Finds the keywords of `cues`, and then pages them.
@@ -66,7 +68,15 @@ fn styled<'a>(cues: &[Cue], style: &'a TextStyle) -> Vec<StyledCue<'a>> {
     }
     let found = cues.iter().cloned().zip(keywords.find_in_cues(cues));
     found
-        .map(|(cue, keywords)| StyledCue { cue, keywords })
+        .map(|(cue, keywords)| {
+            let text = cue.joined_text();
+            let writing = CueContext::new(&text, style).of_page(0..text.len());
+            StyledCue {
+                cue,
+                keywords,
+                writing,
+            }
+        })
         .collect()
 }
 
@@ -117,8 +127,8 @@ fn shown(
         }
         let mut written = String::new();
         let mut found = Vec::new();
-        for one in &there {
-            let line = one.cue.joined_text();
+        let texts = Vec::from_iter(there.iter().map(|one| one.cue.joined_text()));
+        for (one, line) in there.iter().zip(&texts) {
             let start = line.len() - line.trim_start().len();
             let kept = start..start + line.trim().len();
             found.extend(
@@ -137,8 +147,10 @@ fn shown(
             );
             return Err(("limit_exceeded", message));
         }
+        let parts = texts.iter().zip(&there);
         let mut style = TextStyle {
             text: Some(written),
+            writing: Writing::stacked(parts.map(|(text, one)| (text.trim(), one.writing.as_ref()))),
             ..blank.clone()
         };
         keywords::apply(&found, &mut style);

@@ -102,6 +102,8 @@ mod warning_tests;
 mod warnings;
 mod window;
 pub(crate) mod words;
+#[cfg(test)]
+mod writing_tests;
 mod zoom;
 
 pub use crate::scene::Evaluated;

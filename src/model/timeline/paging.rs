@@ -7,6 +7,7 @@ use super::keywords::Keywords;
 use super::subtitles::{Cue, Piece};
 use super::{Caption, ResolveError, TextMeasure, Timeline, cues, layout, words};
 use crate::composition::time::MediaTime;
+use crate::composition::writing::CueContext;
 use crate::composition::{ElementKind, PageBreaks, TextStyle, TextTransform, Word, WordAnimation};
 use crate::speech::{ends_clause, is_list_number};
 
@@ -151,6 +152,7 @@ pub(super) fn of_cues<'a>(
         }
         let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
+        let context = CueContext::new(&text, style);
         for page in pages(&text, &timed, &ranges, style, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
             for index in page.words.clone() {
@@ -176,6 +178,7 @@ pub(super) fn of_cues<'a>(
                         end: millis(end),
                         pieces: pieces.clone(),
                     },
+                    writing: context.of_page(page.text.clone()),
                     keywords: Vec::from_iter(
                         found
                             .iter()
@@ -312,6 +315,7 @@ fn of_text(
         words: Vec::new(),
         ..style.clone()
     };
+    let context = CueContext::new(&caption.text, style);
     let pages = pages(&caption.text, &animation.words, &caption.words, style, span);
     let pages = pages
         .into_iter()
@@ -336,6 +340,7 @@ fn of_text(
                 }))
             };
             let style = TextStyle {
+                writing: context.of_page(page.text.clone()),
                 text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,

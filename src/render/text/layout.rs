@@ -203,7 +203,8 @@ pub(super) fn lay_out(
     let mut words: Vec<SpokenPart> = Vec::new();
     for (start, text) in lines::paragraphs(&caption.text) {
         let span = |at| spans.at(start + at);
-        let paragraph = Paragraph::new(fonts, plans, text, &spans.choices, style, span);
+        let direction = style.paragraph_direction(&caption.text, start..start + text.len());
+        let paragraph = Paragraph::new(fonts, plans, text, &spans.choices, style, direction, span);
         for range in wrapped(fonts, plans, &paragraph, style, width.max(1.0) / size) {
             let line = placed(paragraph.line(fonts, plans, &range), size);
             let (above, below) = spans.growth(line.iter().map(|one| start + one.glyph.start));
@@ -385,7 +386,16 @@ pub(super) fn missing(
     let mut missing = Vec::new();
     for (start, text) in lines::paragraphs(text) {
         let span = |at| spans.at(start + at);
-        missing.extend(Paragraph::new(fonts, plans, text, &spans.choices, style, span).missing);
+        let paragraph = Paragraph::new(
+            fonts,
+            plans,
+            text,
+            &spans.choices,
+            style,
+            style.text_direction,
+            span,
+        );
+        missing.extend(paragraph.missing);
     }
     missing.sort_unstable();
     missing.dedup();

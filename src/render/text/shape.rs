@@ -76,9 +76,10 @@ impl<'a> Paragraph<'a> {
         text: &'a str,
         choices: &Choices,
         style: &TextStyle,
+        direction: TextDirection,
         span: impl Fn(usize) -> Option<&'s Span>,
     ) -> Self {
-        let level = match style.text_direction {
+        let level = match direction {
             TextDirection::Auto => None,
             TextDirection::Ltr => Some(Level::ltr()),
             TextDirection::Rtl => Some(Level::rtl()),

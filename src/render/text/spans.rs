@@ -81,7 +81,7 @@ impl Spans {
         let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
         let cut = fonts.cut(family, style.weight(), style.is_italic());
         let strut = InlineBox::new(fonts, cut, style.font_size, style.leading);
-        let choices = fonts.choices(family, text);
+        let choices = fonts.choices(family, style.han_forms(text));
         let mut words = Vec::new();
         for (range, word) in style.styled_ranges().into_iter().zip(&style.words) {
             let own = &word.style;

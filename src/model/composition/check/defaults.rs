@@ -12,8 +12,9 @@ use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Audio, Composition, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks, Primitive,
-    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform, Visual,
+    Audio, Composition, Element, ElementKind, Fill, Fit, HanForms, Length, Limits, PageBreaks,
+    Primitive, RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform,
+    Visual, Writing,
 };
 
 /// A scene with every field at its default.
@@ -27,7 +28,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
     let mut previous = BTreeMap::new();
     let canvas = (composition.width, composition.height);
     let locale = composition.locale.as_deref().and_then(parse_locale);
-    let case_locale = locale.filter(has_case_rules);
+    let case_locale = locale.clone().filter(has_case_rules);
     for index in 0..composition.elements.len() {
         let element = &composition.elements[index];
         let is_hidden = composition
@@ -83,6 +84,10 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 if style.text_transform != TextTransform::None {
                     style.case_locale = case_locale.as_ref().map(ToString::to_string);
                 }
+                let spoken = fields["language"].as_str().and_then(parse_locale);
+                style.transcript_forms = spoken.as_ref().and_then(HanForms::of_locale);
+                style.writing =
+                    Writing::of_locales(&Vec::from_iter(spoken.into_iter().chain(locale.clone())));
                 of_text(text, fields, canvas);
                 inherit(text, fields, inherited);
                 text.apply_marquee();

@@ -85,7 +85,7 @@ object! {
         render_scale: f64, or "1" = Number { min: 0.1, max: 4.0, above: false };
         /// Time of the thumbnail's frame, in seconds. By default, a frame that is not blank is chosen.
         thumbnail_time: MediaTime, optional = Seconds::MOMENT;
-        /// BCP 47 locale of `localized` counters, of `text_transform`, and of the formats in a template's expressions. Defaults to `en-US`.
+        /// BCP 47 locale of `localized` counters, of `text_transform`, of Han glyph forms and mixed text directions, and of the formats in a template's expressions. Defaults to `en-US`.
         locale: String, optional = LOCALE;
         /// Renders only this time range, with its audio. All other times still count from the start of the composition.
         window: TimeWindow, optional = Nested::<TimeWindow>::NEW;

@@ -57,7 +57,8 @@ fn is_right_to_left(style: &TextStyle) -> bool {
         TextDirection::Rtl => true,
         TextDirection::Auto => {
             let text = style.text.as_deref().unwrap_or_default();
-            unicode_bidi::get_base_direction(text) == unicode_bidi::Direction::Rtl
+            style.paragraph_direction(text, 0..text.len()) == TextDirection::Rtl
+                || unicode_bidi::get_base_direction(text) == unicode_bidi::Direction::Rtl
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::composition::fields::object::object;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled};
 use crate::composition::time::MediaTime;
-use crate::composition::{Length, Rgba};
+use crate::composition::{HanForms, Length, Rgba, Writing};
 
 /// The weight that `bold` stands for.
 const BOLD: u16 = 700;
@@ -53,7 +53,8 @@ object! {
         /// ID of a video or audio element whose speech is transcribed and shown as captions instead of `text`. Implies
         /// `follow`, and changes the default style to large, bold, outlined text in the lower third.
         transcript_source: String, optional = CLIP_ID;
-        /// Spoken language for `transcript_source`, such as `en` or `pt-BR`. By default it is detected.
+        /// Spoken language for `transcript_source`, such as `en` or `pt-BR`; `zh-CN` and `zh-TW` also choose the script. By
+        /// default it is detected.
         language: String, optional = LANGUAGE;
         /// Up to 100 names and terms whose spelling the transcription should prefer.
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
@@ -124,7 +125,7 @@ object! {
         tabular_numbers: bool, or "false" = Bool;
         /// With `background`: one rectangle behind the text, or a rounded or square one behind each line.
         background_style: BackgroundStyle, or "\"block\"" = Choice::<BackgroundStyle>::NEW;
-        /// Base direction of each paragraph. `auto` takes it from the first letter.
+        /// Base direction of each paragraph. `auto` takes it from the first letter, the cue and the `locale`.
         text_direction: TextDirection, or "\"auto\"" = Choice::<TextDirection>::NEW;
         /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box.
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
@@ -160,6 +161,10 @@ object! {
         marquee: Marquee, optional = Nested::<Marquee>::NEW;
         /// The composition's `locale`, if that affects `text_transform`.
         case_locale: String, optional = Computed::<String>(None);
+        /// What its language, and the cue of a page, decide about glyph forms and direction.
+        writing: Writing, optional = Computed::<Writing>(None);
+        /// The Chinese script that the tag in `language` asks for.
+        transcript_forms: HanForms, optional = Computed::<HanForms>(None);
     }
 
     /// Word-by-word (karaoke) caption animation.
@@ -231,6 +236,7 @@ impl TextStyle {
             captions_output: CaptionsOutput::Video,
             transcript_source: None,
             language: None,
+            transcript_forms: None,
             word_boost: Vec::new(),
             script: None,
             markup: false,

@@ -44,6 +44,8 @@ macro_rules! whole {
 whole![
     super::Curve,
     super::Fill,
+    super::HanForms,
+    super::Writing,
     super::PathData,
     super::PathFit,
     super::RadialGeometry,

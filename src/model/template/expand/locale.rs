@@ -4,8 +4,8 @@ use icu_locale_core::Locale;
 use serde_json::Value;
 
 use super::Expansion;
-use crate::composition::ViolationCode;
 use crate::composition::locale::{DEFAULT_LOCALE, has_case_rules, invalid_locale, parse_locale};
+use crate::composition::{ViolationCode, Writing};
 use crate::template::fields::wrong_type;
 use crate::template::placeholders::Place;
 
@@ -27,7 +27,7 @@ impl Expansion<'_> {
         }
     }
 
-    /// Passes the locale on to counters and case conversion. Other compositions omit it, because older nodes reject the field.
+    /// Passes the locale on to counters, case conversion and text shaping. Other compositions omit it, because older nodes reject the field.
     pub(super) fn write_locale(&self, composition: &mut Value) {
         if self.locale != DEFAULT_LOCALE && depends_on(&self.locale, composition) {
             composition["locale"] = self.locale.to_string().into();
@@ -39,6 +39,8 @@ fn depends_on(locale: &Locale, container: &Value) -> bool {
     let mut elements = container["elements"].as_array().into_iter().flatten();
     container["counter"]["localized"] == true
         || container["text_transform"].is_string() && has_case_rules(locale)
+        || container["type"] == "text"
+            && Writing::of_locales(std::slice::from_ref(locale)).is_some()
         || elements.any(|element| depends_on(locale, element))
 }
 
@@ -124,6 +126,18 @@ mod tests {
             let request = json!({"locale": locale, "variables": {}, "elements": [{"type": "box", "elements": [
                 {"type": "text", "text": text, "text_transform": transform}]}]});
             assert_eq!(texts(&request, &json!({})), [expected]);
+        }
+    }
+
+    #[test]
+    fn a_locale_that_shapes_text_reaches_the_composition() {
+        for (locale, expected) in [
+            ("ja-JP", json!("ja-JP")),
+            ("he", json!("he")),
+            ("de", json!(null)),
+        ] {
+            let request = json!({"locale": locale, "variables": {}, "elements": [{"type": "text", "text": "a", "duration": 1}]});
+            assert_eq!(expand(&request, &json!({})).unwrap()["locale"], expected);
         }
     }
 

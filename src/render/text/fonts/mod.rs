@@ -11,9 +11,9 @@ mod unpack;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use framelane_model::composition::HanForms;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use sha2::{Digest, Sha256};
-use unicode_script::{Script, UnicodeScript};
 use unicode_segmentation::UnicodeSegmentation;
 
 pub use file::FaceInfo;
@@ -324,17 +324,9 @@ impl Fonts {
         &self.opened[font.0]
     }
 
-    /// Where characters of `text` are looked for that is to be written in `family`.
-    pub(super) fn choices(&self, family: FamilyId, text: &str) -> Choices {
-        let has = |script| text.chars().any(|character| character.script() == script);
-        // Chinese characters are drawn as the language that they stand in draws them.
-        let region = if has(Script::Hiragana) || has(Script::Katakana) {
-            "JP"
-        } else if has(Script::Hangul) {
-            "KR"
-        } else {
-            "SC"
-        };
+    /// Where the characters of a text in `family` are looked for. Without `forms`, Han characters have the simplified ones.
+    pub(super) fn choices(&self, family: FamilyId, forms: Option<HanForms>) -> Choices {
+        let region = forms.unwrap_or(HanForms::Simplified).suffix();
         let fallbacks = FALLBACKS.iter().filter_map(|name| match *name {
             EAST_ASIAN => self.find(&format!("{EAST_ASIAN} {region}")),
             name => self.find(name),

@@ -30,8 +30,16 @@ struct Line {
 fn edges(text: &str, style: &TextStyle, width: f64) -> Vec<BTreeMap<usize, (f64, f64)>> {
     let (mut fonts, mut plans) = (Fonts::new(&FontFiles::default()), Plans::new());
     let (family, _) = fonts.resolve(&style.font_family, None);
-    let choices = fonts.choices(family, text);
-    let paragraph = shape::Paragraph::new(&mut fonts, &mut plans, text, &choices, style, |_| None);
+    let choices = fonts.choices(family, None);
+    let paragraph = shape::Paragraph::new(
+        &mut fonts,
+        &mut plans,
+        text,
+        &choices,
+        style,
+        style.text_direction,
+        |_| None,
+    );
     let (widths, hyphen) = paragraph.widths(&fonts);
     let limit = layout::narrow(width / style.font_size);
     let lines = lines::broken(text, &widths, hyphen, limit);

@@ -81,11 +81,18 @@ fn lines_of(text: &str, width: f64) -> Vec<String> {
     let (mut fonts, mut plans) = (Fonts::new(&FontFiles::default()), Plans::new());
     let style = style(text);
     let (family, _) = fonts.resolve(&style.font_family, None);
-    let choices = fonts.choices(family, text);
+    let choices = fonts.choices(family, None);
     let mut lines = Vec::new();
     for (_, text) in lines::paragraphs(text) {
-        let paragraph =
-            shape::Paragraph::new(&mut fonts, &mut plans, text, &choices, &style, |_| None);
+        let paragraph = shape::Paragraph::new(
+            &mut fonts,
+            &mut plans,
+            text,
+            &choices,
+            &style,
+            style.text_direction,
+            |_| None,
+        );
         let (widths, hyphen) = paragraph.widths(&fonts);
         let limit = layout::narrow(width / style.font_size);
         let broken = lines::broken(text, &widths, hyphen, limit);
@@ -189,7 +196,51 @@ fn a_family_without_bold_and_italic_is_thickened_and_slanted() {
 
 #[test]
 fn the_scripts_of_official_languages_have_a_bundled_font() {
-    for text in ["ଓଡ଼ିଆ ଭାଷା", "ꯃꯤꯇꯩ ꯂꯣꯟ", "ᱥᱟᱱᱛᱟᱲᱤ", "ދިވެހި", "ⵜⴰⵎⴰⵣⵉⵖⵜ"] {
+    for text in ["ଓଡ଼ିଆ ଭାଷା", "ꯃꯤꯇꯩ ꯂꯣꯟ", "ᱥᱟᱱᱛᱟᱲᱤ", "ދިވެހި", "ⵜⴰⵎⴰⵣⵉⵖⵜ"]
+    {
         assert_eq!(TextEngine::new().notices(&style(text)), [], "{text}");
+    }
+}
+
+fn in_locale(locale: &str, text: &str) -> TextStyle {
+    let body = serde_json::json!({"locale": locale, "elements": [{"type": "text", "duration": 1, "text": text}]});
+    let (mut composition, _) = validate(
+        &Json::parse(body.to_string().as_bytes()).unwrap(),
+        &Limits::default(),
+    )
+    .unwrap();
+    let ElementKind::Text(text) = composition.elements.remove(0).kind else {
+        panic!("expected a text element");
+    };
+    text.style
+}
+
+/// The glyph IDs are those of `hb-shape --language` with Debian's Noto Sans CJK.
+#[test]
+fn a_locale_selects_the_glyphs_that_harfbuzz_does() {
+    let library = Library::find(&FontPlaces::new(None), &Library::default());
+    let engine = TextEngine::with(&library.into());
+    for (locale, expected) in [
+        ("ja-JP", [10973, 27936, 27873, 45132]),
+        ("ko", [10973, 27936, 27873, 45132]),
+        ("zh-TW", [10974, 27937, 27874, 45134]),
+        ("zh-HK", [10974, 27938, 27875, 45132]),
+        ("en", [10974, 27937, 27874, 45133]),
+    ] {
+        let block = super::laid_out(&engine, &in_locale(locale, "写真直骨"), 400.0);
+        let ids = Vec::from_iter(block.glyphs.iter().map(|glyph| glyph.id));
+        assert_eq!(ids, expected, "{locale}");
+    }
+}
+
+#[test]
+fn a_mixed_text_in_a_right_to_left_locale_starts_at_the_right() {
+    for (locale, starts_at_right) in [("he", true), ("en", false)] {
+        let units = laid_out(&in_locale(locale, "iPhone חדש"), 400.0).units;
+        assert_eq!(
+            units[0].extent.0 > units[8].extent.0,
+            starts_at_right,
+            "{locale}"
+        );
     }
 }

@@ -1,0 +1,226 @@
+//! What a text's glyph forms and direction depend on besides its own characters: its language, and the cue around a page.
+
+use std::ops::Range;
+
+use icu_locale_core::{Locale, subtags};
+use icu_properties::CodePointMapData;
+use icu_properties::props::Script;
+use serde::{Deserialize, Serialize};
+use unicode_bidi::BidiClass;
+
+use super::{TextDirection, TextStyle};
+
+/// The regional forms of Han characters.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum HanForms {
+    /// Mainland China and Singapore.
+    Simplified,
+    /// Traditional Chinese.
+    Taiwan,
+    /// Traditional Chinese of Hong Kong and Macao.
+    HongKong,
+    /// Kanji.
+    Japanese,
+    /// Hanja.
+    Korean,
+}
+
+impl HanForms {
+    /// Those that kana or Hangul in `text` imply.
+    pub fn of_text(text: &str) -> Option<Self> {
+        let scripts = CodePointMapData::<Script>::new();
+        let has = |script| text.chars().any(|one| scripts.get(one) == script);
+        if has(Script::Hiragana) || has(Script::Katakana) {
+            Some(Self::Japanese)
+        } else {
+            has(Script::Hangul).then_some(Self::Korean)
+        }
+    }
+
+    /// `None` for other languages, and for Chinese without a script or a region that has one.
+    pub(crate) fn of_locale(locale: &Locale) -> Option<Self> {
+        let id = &locale.id;
+        let script = id.script.as_ref().map(subtags::Script::as_str);
+        let region = id.region.as_ref().map(subtags::Region::as_str);
+        match (id.language.as_str(), script, region) {
+            ("ja", ..) => Some(Self::Japanese),
+            ("ko", ..) => Some(Self::Korean),
+            ("zh" | "yue", Some("Hans"), _) | ("zh", None, Some("CN" | "SG" | "MY")) => {
+                Some(Self::Simplified)
+            }
+            ("zh", _, Some("HK" | "MO")) | ("yue", ..) => Some(Self::HongKong),
+            ("zh", Some("Hant"), _) | ("zh", _, Some("TW")) => Some(Self::Taiwan),
+            _ => None,
+        }
+    }
+
+    /// The suffix of its Noto Sans CJK family.
+    pub fn suffix(self) -> &'static str {
+        match self {
+            Self::Simplified => "SC",
+            Self::Taiwan => "TC",
+            Self::HongKong => "HK",
+            Self::Japanese => "JP",
+            Self::Korean => "KR",
+        }
+    }
+}
+
+/// The context of a text. The default changes nothing.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Writing {
+    /// They apply unless the text has kana or Hangul.
+    han_forms: Option<HanForms>,
+    has_rtl_language: bool,
+    /// The base direction of the first lines, which end with line feeds.
+    lines: Vec<TextDirection>,
+}
+
+impl Writing {
+    /// That of a text in the first of `locales`. The others may give the script that it lacks. `None`: it is the default.
+    pub(crate) fn of_locales(locales: &[Locale]) -> Option<Self> {
+        Self {
+            han_forms: locales.iter().find_map(HanForms::of_locale),
+            has_rtl_language: locales.first().is_some_and(is_rtl),
+            lines: Vec::new(),
+        }
+        .unless_default()
+    }
+
+    /// That of trimmed texts that are joined by line feeds.
+    pub(crate) fn stacked<'a>(
+        parts: impl Iterator<Item = (&'a str, Option<&'a Self>)>,
+    ) -> Option<Self> {
+        let mut stacked = Self::default();
+        let mut count = 0;
+        for (text, writing) in parts {
+            if let Some(writing) = writing {
+                stacked.han_forms = stacked.han_forms.or(writing.han_forms);
+                stacked.has_rtl_language |= writing.has_rtl_language;
+                if !writing.lines.is_empty() {
+                    stacked.lines.resize(count, TextDirection::Auto);
+                    stacked.lines.extend(&writing.lines);
+                }
+            }
+            count += text.split('\n').count();
+        }
+        stacked.unless_default()
+    }
+
+    fn unless_default(self) -> Option<Self> {
+        (self != Self::default()).then_some(self)
+    }
+}
+
+fn is_rtl(locale: &Locale) -> bool {
+    const SCRIPTS: [&str; 6] = ["Adlm", "Arab", "Hebr", "Nkoo", "Syrc", "Thaa"];
+    const LANGUAGES: [&str; 12] = [
+        "ar", "ckb", "dv", "fa", "he", "ks", "ps", "sd", "syr", "ug", "ur", "yi",
+    ];
+    match locale.id.script {
+        Some(script) => SCRIPTS.contains(&script.as_str()),
+        None => LANGUAGES.contains(&locale.id.language.as_str()),
+    }
+}
+
+/// The directions of a text's letters.
+#[derive(Clone, Copy)]
+struct Letters {
+    /// `Auto` without letters.
+    first: TextDirection,
+    is_mixed: bool,
+}
+
+impl Letters {
+    fn of(text: &str) -> Self {
+        let mut directions = text
+            .chars()
+            .filter_map(|one| match unicode_bidi::bidi_class(one) {
+                BidiClass::L => Some(TextDirection::Ltr),
+                BidiClass::R | BidiClass::AL => Some(TextDirection::Rtl),
+                _ => None,
+            });
+        let first = directions.next().unwrap_or(TextDirection::Auto);
+        Self {
+            first,
+            is_mixed: directions.any(|other| other != first),
+        }
+    }
+}
+
+/// A cue, from which its pages take their [`Writing`].
+pub(crate) struct CueContext<'a> {
+    text: &'a str,
+    /// Without `lines`.
+    whole: Writing,
+    /// The byte offset and the direction of each line. Empty: the cue has no right-to-left letter.
+    lines: Vec<(usize, TextDirection)>,
+}
+
+impl<'a> CueContext<'a> {
+    /// `style` is that of the element.
+    pub(crate) fn new(text: &'a str, style: &TextStyle) -> Self {
+        let mut whole = style.writing.clone().unwrap_or_default();
+        whole.han_forms = HanForms::of_text(text).or(whole.han_forms);
+        let letters = Letters::of(text);
+        let direction = match letters.first {
+            _ if letters.is_mixed && whole.has_rtl_language => TextDirection::Rtl,
+            first => first,
+        };
+        let mut lines = Vec::new();
+        if letters.is_mixed || direction == TextDirection::Rtl {
+            let mut offset = 0;
+            for line in text.split('\n') {
+                let own = Letters::of(line);
+                let keeps_own = !own.is_mixed && own.first != TextDirection::Auto;
+                lines.push((offset, if keeps_own { own.first } else { direction }));
+                offset += line.len() + 1;
+            }
+        }
+        Self { text, whole, lines }
+    }
+
+    /// That of the bytes `page`, when they are trimmed.
+    pub(crate) fn of_page(&self, page: Range<usize>) -> Option<Writing> {
+        let text = &self.text[page.clone()];
+        let start = page.end - text.trim_start().len();
+        let first = self.lines.partition_point(|(offset, _)| *offset <= start);
+        let lines = self.lines[first.saturating_sub(1)..]
+            .iter()
+            .zip(text.trim().split('\n'));
+        Writing {
+            lines: lines.map(|((_, direction), _)| *direction).collect(),
+            ..self.whole.clone()
+        }
+        .unless_default()
+    }
+}
+
+#[doc(hidden)]
+impl TextStyle {
+    /// The forms of the Han characters in `text`, which is that of its caption.
+    pub fn han_forms(&self, text: &str) -> Option<HanForms> {
+        HanForms::of_text(text).or_else(|| self.writing.as_ref()?.han_forms)
+    }
+
+    /// The base direction of the bytes `paragraph` of its caption's `text`. With `Auto`, the first letter decides.
+    pub fn paragraph_direction(&self, text: &str, paragraph: Range<usize>) -> TextDirection {
+        let (TextDirection::Auto, Some(writing)) = (self.text_direction, &self.writing) else {
+            return self.text_direction;
+        };
+        let line = text[..paragraph.start]
+            .matches('\n')
+            .take(writing.lines.len())
+            .count();
+        match writing.lines.get(line) {
+            Some(direction) => *direction,
+            None if writing.has_rtl_language && Letters::of(&text[paragraph]).is_mixed => {
+                TextDirection::Rtl
+            }
+            None => TextDirection::Auto,
+        }
+    }
+}
