@@ -32,6 +32,9 @@ const DETECTION_SAMPLES: usize = 72_000;
 const DETECTION_POSITIONS: u16 = 256;
 const CERTAIN: f32 = 0.9;
 
+/// 0.4 s. Mandarin is spoken faster, so a chunk with fewer characters may lack words.
+const SAMPLES_PER_SLOW_SYLLABLE: usize = 6_400;
+
 /// Of a longer prompt, whisper.cpp keeps only the end.
 const MAX_PROMPT_TOKENS: usize = 223;
 
@@ -117,7 +120,12 @@ fn fit_prompt<'a>(context: &WhisperContext, terms: &'a str) -> anyhow::Result<(S
         .chain([terms.len()]);
     for end in ends.filter(|end| *end > 0) {
         // Whisper imitates the prompt's punctuation.
-        let prompt = format!("{}.", &terms[..end]);
+        let stop = if terms[..end].ends_with('。') {
+            ""
+        } else {
+            "."
+        };
+        let prompt = format!("{}{stop}", &terms[..end]);
         // A token has at least one byte.
         if context.tokenize(&prompt, prompt.len())?.len() > MAX_PROMPT_TOKENS {
             break;
@@ -176,6 +184,7 @@ fn skip_short_remainder(parameters: &mut FullParams<'_, '_>, samples: usize) {
     ) -> bool {
         CONTINUES.load(Ordering::Relaxed)
     }
+    CONTINUES.store(true, Ordering::Relaxed);
     parameters.set_progress_callback_safe(move |percent: i32| {
         // The percentage is rounded down.
         let remainder = samples * usize::try_from(99 - percent).unwrap_or(0) / 100;
@@ -219,24 +228,55 @@ fn transcribe(
     };
     // Dynamic time warping aborts on audio beyond the encoder's positions. Zero means all of them.
     let fits = samples.len() < usize::from(POSITIONS) * POSITION_SAMPLES;
-    let mut parameters = parameters(language, if fits && !is_tiny { POSITIONS } else { 0 });
-    skip_short_remainder(&mut parameters, samples.len());
+    let positions = if fits && !is_tiny { POSITIONS } else { 0 };
+    let mut decode = |prompt: &str| {
+        let mut parameters = parameters(language, positions);
+        skip_short_remainder(&mut parameters, samples.len());
+        if !prompt.is_empty() {
+            parameters.set_initial_prompt(prompt);
+        }
+        state.full(parameters, samples)?;
+        Decoded::of(&state, &context)
+    };
     let terms = request.prompt.replace('\0', " ");
     let (prompt, omitted) = fit_prompt(&context, &terms)?;
-    if !prompt.is_empty() {
-        parameters.set_initial_prompt(&prompt);
-    }
-    state.full(parameters, samples)?;
-    let mut tokens = Vec::new();
-    for segment in state.as_iter() {
-        for token in (0..segment.n_tokens())
-            .filter_map(|index| segment.get_token(index))
-            .filter(|token| token.token_id() < context.token_eot())
-        {
-            let data = token.token_data();
-            let end = u16::try_from(data.t_dtw * 10).context("a token has no time")?;
-            tokens.push(json!({"bytes": token.to_bytes()?, "end": end, "probability": data.p}));
+    let mut decoded = decode(&prompt)?;
+    // After the sentence that asks for a Chinese script, Whisper may summarise spontaneous speech.
+    if let Some((_, terms)) = prompt.split_once('。')
+        && decoded.letters * SAMPLES_PER_SLOW_SYLLABLE < samples.len()
+    {
+        let plain = decode(terms.trim_start_matches(", "))?;
+        if plain.letters * 2 > decoded.letters * 3 {
+            decoded = plain;
         }
     }
-    Ok(json!({"language": language, "tokens": tokens, "omitted_terms": omitted}))
+    Ok(json!({"language": language, "tokens": decoded.tokens, "omitted_terms": omitted}))
+}
+
+/// The result of one pass.
+struct Decoded {
+    tokens: Vec<Value>,
+    letters: usize,
+}
+
+impl Decoded {
+    fn of(state: &WhisperState, context: &WhisperContext) -> anyhow::Result<Self> {
+        let mut tokens = Vec::new();
+        let mut text = Vec::new();
+        for segment in state.as_iter() {
+            for token in (0..segment.n_tokens())
+                .filter_map(|index| segment.get_token(index))
+                .filter(|token| token.token_id() < context.token_eot())
+            {
+                let data = token.token_data();
+                let end = u16::try_from(data.t_dtw * 10).context("a token has no time")?;
+                let bytes = token.to_bytes()?;
+                text.extend_from_slice(bytes);
+                tokens.push(json!({"bytes": bytes, "end": end, "probability": data.p}));
+            }
+        }
+        let text = String::from_utf8_lossy(&text);
+        let letters = text.chars().filter(|one| one.is_alphanumeric()).count();
+        Ok(Self { tokens, letters })
+    }
 }

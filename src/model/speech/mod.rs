@@ -2,9 +2,11 @@
 
 mod align;
 pub(crate) mod boundaries;
+pub(crate) mod chinese;
 pub(crate) mod markup;
 #[cfg(test)]
 mod markup_tests;
+mod omissions;
 mod pairing;
 pub(crate) mod phrases;
 mod pronounced;
@@ -124,6 +126,7 @@ impl Speech {
         let detected = fullest.and_then(|(span, _)| {
             known().find(|known| known.chunk.span == *span && known.chunk.language.is_none())
         });
+        let requested = language;
         let language = language.or(detected.map(|known| &*known.language));
         if let (None, Some(&(span, regions))) = (language, fullest) {
             // A preview shows the words of any language meanwhile.
@@ -149,7 +152,18 @@ impl Speech {
                     Some(&*known.language),
                 ) == (span, prompt, language)
             }) {
-                Some(known) => words.extend_from_slice(&known.words),
+                Some(first) => {
+                    let mut own = first.words.clone();
+                    for omission in first.omissions(requested) {
+                        match known().find(|known| known.chunk == omission) {
+                            Some(second) => own.extend_from_slice(second.credible_words()),
+                            None if is_used(omission.span) => missing.push(omission),
+                            None => {}
+                        }
+                    }
+                    own.sort_by_key(|word| word.start);
+                    words.extend(own);
+                }
                 None => missing.push(Chunk {
                     track,
                     span,

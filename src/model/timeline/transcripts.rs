@@ -11,7 +11,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, SourceNeed, Text, Warning, WarningCode,
 };
-use crate::speech::{Chunk, Speech, Timing, Transcript};
+use crate::speech::{Chunk, Speech, Timing, Transcript, chinese};
 
 /// Chunks with the index of their source.
 pub type Missing = Vec<(usize, Chunk)>;
@@ -75,7 +75,9 @@ pub fn speech_tracks(
 }
 
 fn prompt(text: &Text) -> String {
-    text.style.word_boost.join(", ")
+    let sentence = text.style.transcript_forms.and_then(chinese::prompt);
+    let terms = text.style.word_boost.iter().map(String::as_str);
+    Vec::from_iter(sentence.into_iter().chain(terms)).join(", ")
 }
 
 /// The warning for a `word_boost` that the engine could not use whole.
@@ -196,8 +198,11 @@ impl Timeline {
                 Transcript::new(voice.words.clone(), language)
             }
             _ => {
-                let (heard, missing) =
+                let (mut heard, missing) =
                     own.transcript(audio.track, language, &prompt(text), is_used);
+                if let Some(forms) = text.style.transcript_forms {
+                    chinese::convert(&mut heard.words, forms);
+                }
                 if regions.is_none() || !missing.is_empty() {
                     let missing = missing.into_iter().map(|chunk| (source, chunk));
                     return Ok((heard, regions.map(|_| missing.collect())));
