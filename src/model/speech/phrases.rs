@@ -7,6 +7,7 @@ use std::ops::Range;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
 use super::boundaries::{crosses_sentence, is_number, is_one_number};
+use super::chinese;
 use super::spoken_forms::{self, Token};
 use crate::composition::Word;
 use crate::composition::time::MediaTime;
@@ -123,14 +124,20 @@ impl Tokens {
         !self.starts_word(token) && is_digit(token - 1) && is_digit(token)
     }
 
-    /// The runs of whole words in which one token is only similar to that of `wanted`.
+    /// The runs of whole words in which one token is only similar to that of `wanted`, or several differ by a letter, as
+    /// British and American spellings do.
     fn find_similar(&self, wanted: &Self) -> Vec<Range<usize>> {
         let length = wanted.starts.len();
         let runs = (length..=self.starts.len()).map(|end| end - length..end);
         let is_match = |run: &Range<usize>| {
             let pairs = run.clone().map(|token| self.at(token)).zip(wanted.texts());
-            let differing = Vec::from_iter(pairs.filter(|(heard, wanted)| heard != wanted).take(2));
-            matches!(differing[..], [(heard, wanted)] if is_similar(heard, wanted))
+            let differing = pairs.filter(|(heard, wanted)| heard != wanted);
+            let edits = differing.map(|(heard, wanted)| {
+                is_similar(heard, wanted).then(|| strsim::osa_distance(heard, wanted))
+            });
+            edits
+                .collect::<Option<Vec<usize>>>()
+                .is_some_and(|edits| edits.len() == 1 || edits.iter().max() == Some(&1))
                 && self.starts_word(run.start)
                 && self.starts_word(run.end)
         };
@@ -139,15 +146,27 @@ impl Tokens {
 
     /// The runs of tokens that spell `wanted`, without overlaps.
     fn find(&self, wanted: &Self, unit: Unit) -> Vec<Range<usize>> {
-        let is_edge =
-            |token| self.starts_word(token) || unit == Unit::Token && !self.is_within_number(token);
+        let is_edge = |token| match unit {
+            _ if self.starts_word(token) => true,
+            Unit::Token => !self.is_within_number(token),
+            Unit::Character => self.at(token - 1).ends_with(is_unspaced),
+            Unit::Word | Unit::SameWords => false,
+        };
+        let is_divided_alike = |run: Range<usize>| {
+            unit != Unit::SameWords || run.map(|token| self.at(token)).eq(wanted.texts())
+        };
         let mut runs: Vec<Range<usize>> = Vec::new();
         let mut next = 0;
         for (first, start) in self.starts.iter().enumerate() {
             if first >= next && self.text[*start..].starts_with(&wanted.text) {
                 let length = start + wanted.text.len();
                 let end = self.starts.partition_point(|start| *start < length);
-                if end > first && self.offset(end) == length && is_edge(first) && is_edge(end) {
+                if end > first
+                    && self.offset(end) == length
+                    && is_edge(first)
+                    && is_edge(end)
+                    && is_divided_alike(first..end)
+                {
                     runs.push(first..end);
                     next = end;
                 }
@@ -160,7 +179,11 @@ impl Tokens {
 /// What a match starts and ends with.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Unit {
+    /// Words that are divided as the phrase's are, so that "a part" is not "apart".
+    SameWords,
     Word,
+    /// Words, or characters of a script without spaces.
+    Character,
     Token,
 }
 
@@ -171,19 +194,60 @@ fn normalized(text: &str) -> String {
         .into_owned()
 }
 
-/// The tokens of `words` without accents, and in one of several spellings.
+/// The tokens of `words` without accents and vowel marks, and in one of several spellings.
 fn respelled(words: &[String]) -> Tokens {
     let respell = |word: &String| {
         let decomposed = DecomposingNormalizerBorrowed::new_nfd().normalize(word);
-        let plain =
-            normalized(&decomposed.replace(|mark| ('\u{300}'..='\u{36f}').contains(&mark), ""));
+        let letters: String = decomposed.chars().filter_map(plain_letter).collect();
+        let plain = chinese::simplified(&normalized(&letters));
         let bare = plain.trim_matches(|sign: char| !sign.is_alphanumeric());
         let known = SPELLINGS
             .iter()
             .find(|(variant, _)| variant.eq_ignore_ascii_case(bare));
-        known.map_or(plain, |(_, usual)| (*usual).to_owned())
+        known.map_or_else(|| spoken_address(&plain), |(_, usual)| (*usual).to_owned())
     };
     Tokens::spoken(&Vec::from_iter(words.iter().map(respell)))
+}
+
+/// `None` for the marks that writers may omit: accents, Hebrew points, and Arabic vowels, hamza and tatweel.
+fn plain_letter(letter: char) -> Option<char> {
+    match letter {
+        '\u{300}'..='\u{36f}'
+        | '\u{591}'..='\u{5bd}'
+        | '\u{5bf}'..='\u{5c7}'
+        | '\u{621}'
+        | '\u{640}'
+        | '\u{64b}'..='\u{65f}'
+        | '\u{670}' => None,
+        // Alef wasla, alef maksura, Persian yeh and kaf, and teh marbuta.
+        '\u{671}' => Some('\u{627}'),
+        '\u{649}' | '\u{6cc}' => Some('\u{64a}'),
+        '\u{6a9}' => Some('\u{643}'),
+        '\u{629}' => Some('\u{647}'),
+        other => Some(other),
+    }
+}
+
+/// `acme.com` as "acme dot com". Other words stay as they are, `U.S.` and `3.5` too.
+fn spoken_address(word: &str) -> String {
+    let starts_name = |rest: &str| {
+        rest.chars()
+            .take(2)
+            .filter(char::is_ascii_alphabetic)
+            .count()
+            == 2
+    };
+    let mut spoken = String::new();
+    for (offset, sign) in word.char_indices() {
+        match sign {
+            '.' if !spoken.ends_with('.') && starts_name(&word[offset + 1..]) => {
+                spoken.push_str(" dot ");
+            }
+            '@' if offset > 0 => spoken.push_str(" at "),
+            other => spoken.push(other),
+        }
+    }
+    spoken
 }
 
 fn is_similar(one: &str, other: &str) -> bool {
@@ -294,9 +358,11 @@ impl Index {
         self.times.iter().map(whole).collect()
     }
 
-    /// Lists of matches without errors, each in order: of whole words, as written, and then within words.
+    /// Lists of matches without errors, each in order: of the same words, of whole words, as written, and then within
+    /// words.
     pub(crate) fn exact<'a>(&'a self, query: &'a Query) -> impl Iterator<Item = Vec<Match>> + 'a {
         let searches = [
+            (&self.spoken, &query.spoken, Unit::SameWords),
             (&self.spoken, &query.spoken, Unit::Word),
             (&self.written, &query.written, Unit::Word),
             (&self.spoken, &query.spoken, Unit::Token),
@@ -311,7 +377,7 @@ impl Index {
     /// Lists of matches with errors, the closest first. `partial` is the result of [`Self::approximate`].
     pub(crate) fn loose(&self, query: &Query, partial: &[Match]) -> Vec<Vec<Match>> {
         let tokens = self.respelled();
-        let equal = tokens.find(&query.respelled, Unit::Word);
+        let equal = tokens.find(&query.respelled, Unit::Character);
         let mut whole = equal.clone();
         whole.retain(|run| self.is_whole(tokens, run, query));
         // `occurrence` counts the equal ones too.

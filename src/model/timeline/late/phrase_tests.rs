@@ -43,6 +43,18 @@ fn the_closest_whole_match_wins_and_any_other_warns() {
         ("only $25", "25", "1"),
         ("twenty five dollars or five dollars", "$5", "4"),
         ("three two one", "two", "1"),
+        ("a part falls apart", "apart", "3"),
+        ("apart from a part", "a part", "2"),
+        ("some ice cream", "icecream", "1"),
+        ("قال مرحبا بكم", "مَرْحَبًا بِكُمْ", "1 warns"),
+        ("قال انا الى", "أنا إلى", "1 warns"),
+        ("אמר שלום", "שָׁלוֹם", "1 warns"),
+        ("好 廣州市 的 經濟", "广州市的经济", "1 warns"),
+        ("好 广州 市场", "廣州市", "1 warns"),
+        ("visit acme dot com today", "acme.com", "1 warns"),
+        ("visit Acme.com. Bye", "acme dot com", "1 warns"),
+        ("my favorite color is", "favourite colour", "1 warns"),
+        ("my favored colors", "favourite colour", "fails"),
     ] {
         let outcome = match narrated(
             speech,
