@@ -100,6 +100,12 @@ async fn copied_gops_and_conformed_frames_decode_correctly() -> Result<()> {
             "veryfast",
         ),
         ("openh264.mp4", None, "veryfast"),
+        // Level 1 allows 99 macroblocks, and the frames have 240.
+        (
+            "understated.mp4",
+            Some("-bsf:v h264_metadata=level=1"),
+            "veryfast",
+        ),
     ] {
         if let Some(options) = options {
             source(bench, name, options).await?;

@@ -55,6 +55,27 @@ fn bits(unit: &[u8]) -> impl BitRead {
     BitReader::new(ByteReader::skipping_h264_header(unit))
 }
 
+/// An SPS, with its level raised if its frames or its DPB exceed that. Some encoders understate it, and decoders ignore it.
+fn read_sps(unit: &[u8]) -> Result<SeqParameterSet, MediaError> {
+    const LEVELS: [u8; 18] = [
+        11, 12, 13, 20, 21, 22, 30, 31, 32, 40, 41, 42, 50, 51, 52, 60, 61, 62,
+    ];
+    const LEVEL_OFFSET: usize = 3;
+    let raised = |level: u8| {
+        let mut unit = unit.to_vec();
+        *unit
+            .get_mut(LEVEL_OFFSET)
+            .filter(|declared| **declared < level)? = level;
+        SeqParameterSet::from_bits(bits(&unit)).ok()
+    };
+    SeqParameterSet::from_bits(bits(unit)).or_else(|error| {
+        LEVELS
+            .into_iter()
+            .find_map(raised)
+            .ok_or_else(|| invalid(error))
+    })
+}
+
 /// Appends a NAL unit with its four-byte length.
 fn append(packet: &mut Vec<u8>, unit: &[u8]) {
     packet.extend(u32::try_from(unit.len()).unwrap_or(u32::MAX).to_be_bytes());
@@ -123,7 +144,7 @@ impl ParameterSets {
         };
         let units = [only(SPS)?, only(PPS)?];
         let mut context = Context::new();
-        let sps = SeqParameterSet::from_bits(bits(&units[0])).map_err(invalid)?;
+        let sps = read_sps(&units[0])?;
         let format = &sps.chroma_info;
         let problems = [
             (
