@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use framelane_model::timeline::Matrix;
+
 use super::{Frame, MediaError, PixelFormat, Plane};
 
 /// From this quality on, colours are kept in full size.
@@ -138,9 +140,15 @@ fn row(plane: &Plane, y: usize, length: usize) -> Option<&[u8]> {
 /// # Errors
 /// [`MediaError::Engine`] when the picture is not whole.
 pub fn rgba(frame: &Frame) -> Result<Frame, MediaError> {
-    if frame.format == PixelFormat::Rgba {
+    let PixelFormat::I420(color) = frame.format else {
         return Ok(frame.clone());
-    }
+    };
+    let (black, luma_gain, chroma_gain) = if color.full_range {
+        (0.0, 1.0, 1.0)
+    } else {
+        (16.0, 255.0 / 219.0, 255.0 / 224.0)
+    };
+    let [red_v, green_u, green_v, blue_u] = chroma_weights(color.matrix);
     let wrong = || MediaError::Engine("incomplete frame".into());
     let [luma, u, v] = frame.planes.as_slice() else {
         return Err(wrong());
@@ -164,7 +172,7 @@ pub fn rgba(frame: &Frame) -> Result<Frame, MediaError> {
             let far = row(plane, far, across).ok_or_else(wrong)?;
             for ((sample, near), far) in samples.iter_mut().zip(near).zip(far) {
                 let mixed = f32::from(*near) * 0.75 + f32::from(*far) * 0.25;
-                *sample = (mixed - 128.0) * (255.0 / 224.0);
+                *sample = (mixed - 128.0) * chroma_gain;
             }
             // Every other pixel lies on a sample, the rest between two; the last sample stands twice.
             samples.copy_within(across - 1..across, across);
@@ -177,9 +185,9 @@ pub fn rgba(frame: &Frame) -> Result<Frame, MediaError> {
         let luma = row(luma, y, width).ok_or_else(wrong)?;
         let texels = line.as_chunks_mut::<4>().0.iter_mut();
         for (((texel, code), u), v) in texels.zip(luma).zip(u).zip(v) {
-            let grey = (f32::from(*code) - 16.0) * (255.0 / 219.0);
-            let green = grey - 0.187_324 * u - 0.468_124 * v;
-            let (red, blue) = (grey + 1.5748 * v, grey + 1.8556 * u);
+            let grey = (f32::from(*code) - black) * luma_gain;
+            let green = grey - green_u * u - green_v * v;
+            let (red, blue) = (grey + red_v * v, grey + blue_u * u);
             let word = nearest(red) | nearest(green) << 8 | nearest(blue) << 16 | 0xff00_0000;
             *texel = word.to_le_bytes();
         }
@@ -193,6 +201,16 @@ pub fn rgba(frame: &Frame) -> Result<Frame, MediaError> {
             stride: width * 4,
         }],
     })
+}
+
+/// What V adds to red, U and V take from green, and U adds to blue.
+fn chroma_weights(matrix: Matrix) -> [f32; 4] {
+    match matrix {
+        Matrix::Bt601 => [1.402, 0.344_136, 0.714_136, 1.772],
+        Matrix::Bt709 => [1.5748, 0.187_324, 0.468_124, 1.8556],
+        Matrix::Bt2020 => [1.4746, 0.164_553, 0.571_353, 1.8814],
+        Matrix::Smpte240m => [1.576, 0.226_622, 0.476_622, 1.826],
+    }
 }
 
 /// The nearest code of 0 to 255. Without a cast, which would keep the compiler from converting several pixels at once: what is

@@ -460,3 +460,31 @@ async fn generated_clips_are_joined_with_their_colours_or_say_why_not() -> Resul
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_thumbnail_of_a_bt601_copy_has_the_colours_that_ffmpeg_decodes() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (bench, origin) = (&turn.bench, turn.bench.origin().await?);
+    let server = node().start().await?;
+    let api = server.api()?;
+    source(
+        bench,
+        "green.mp4",
+        "-colorspace smpte170m -vf drawbox=c=0x20d030:t=fill",
+    )
+    .await?;
+    let composition = json!({"width": 320, "height": 180, "encoding": {"smart_copy": true},
+        "elements": [{"type": "video", "source_url": origin.url("green.mp4")}]});
+    let made = bench.rendered(&api, &composition).await?;
+    assert_eq!(made.render["timing"]["frames_copied"], 120);
+    let url = made.render["output"]["thumbnail_url"].as_str().unwrap();
+    let thumbnail = image::load_from_memory(&api.bytes(url).await?)?.into_rgb8();
+    let file = made.file.display();
+    let expected = command(&format!(
+        "ffmpeg -v error -i {file} -frames:v 1 -pix_fmt rgb24 -f rawvideo -"
+    ))
+    .await?;
+    let distance = mean_distance(&thumbnail, &expected);
+    assert!(distance < 3.0, "{distance}");
+    Ok(())
+}
