@@ -10,6 +10,8 @@ use crate::composition::time::FrameRate;
 const ROUNDING: f64 = 1e6;
 /// The share by which rates that agree may differ. Heavy jitter makes a measured rate that uncertain.
 const AGREEMENT: f64 = 0.1;
+/// The most output frames that show one frame of a source that is evened out.
+const MAX_REPEATS: u32 = 6;
 /// The steps over which a rate is measured, so that jitter averages out.
 const WINDOW: usize = 8;
 /// One window in so many may be faster than the motion, as when a stalled recorder catches up.
@@ -43,18 +45,22 @@ impl FrameTable {
     }
 
     /// Each frame follows the previous one by one period, unless that would move it by over half a period. Rounding to
-    /// the output's frames would instead drop many wherever the source is half a frame out of phase with them.
+    /// the output's frames would instead drop many wherever the source is half a frame out of phase with them. The period
+    /// is one frame of the output, or several.
     fn evened_for(&self, rate: FrameRate) -> Option<Self> {
         let numerator = i64::from(rate.numerator());
-        let per_second = f64::from(rate.numerator()) / f64::from(rate.denominator());
-        let agrees = |own: f64| (own / per_second - 1.0).abs() <= AGREEMENT;
-        let has_rate =
-            self.nominal_rate().is_some_and(agrees) || self.average_rate().is_some_and(agrees);
-        if !has_rate || !self.has_jitter(per_second) || !self.packed.blanks.is_empty() {
+        let output = f64::from(rate.numerator()) / f64::from(rate.denominator());
+        let repeats = (1..=MAX_REPEATS).find(|repeats| {
+            let per_second = output / f64::from(*repeats);
+            let agrees = |own: f64| (own / per_second - 1.0).abs() <= AGREEMENT;
+            (self.nominal_rate().is_some_and(agrees) || self.average_rate().is_some_and(agrees))
+                && (*repeats == 1 || self.is_steady(per_second))
+        })?;
+        if !self.has_jitter(output / f64::from(repeats)) || !self.packed.blanks.is_empty() {
             return None;
         }
         // A tick is a nanosecond divided by the rate's numerator.
-        let period = i64::from(rate.denominator()) * 1_000_000_000;
+        let period = i64::from(rate.denominator()) * i64::from(repeats) * 1_000_000_000;
         let end = self.end().checked_mul(numerator)?;
         let mut times: Vec<i64> = Vec::new();
         for time in self.times() {
@@ -80,6 +86,14 @@ impl FrameTable {
             .runs
             .iter()
             .map(move |&(count, step)| (count, step as f64 * tick))
+    }
+
+    /// Whether most steps are near the period of `rate`. A screen recording's average comes from bursts and pauses.
+    fn is_steady(&self, rate: f64) -> bool {
+        let near = self
+            .steps()
+            .filter(|(_, step)| (step * rate / 1e9 - 1.0).abs() < 0.5);
+        near.map(|(count, _)| count).sum::<u64>() >= self.count / 4 * 3
     }
 
     /// Whether steps are both too short and too long for `rate`, and not just because of dropped frames or one edit.

@@ -149,6 +149,19 @@ fn the_nominal_rate_ignores_dropped_frames_and_rounding() {
 
 proptest! {
     #[test]
+    fn jitter_repeats_each_frame_equally_at_a_multiple_of_the_rate(
+        errors in proptest::collection::vec(-8..=8_i64, 200), phase in 0..40_i128, repeats in 2..=4_u32,
+    ) {
+        let step = 40 * i64::from(repeats);
+        let times = Vec::from_iter((0..).zip(&errors).map(|(frame, error)| step * frame + error - errors[0]));
+        let table = FrameTable::new(1000, 1, &times, 200 * step);
+        let evened = table.without_jitter(framelane_types::FrameRate::new(25, 1).unwrap());
+        let shown = Vec::from_iter((0..199 * i128::from(repeats)).map(|frame| evened.nearest(MediaTime::new(40 * frame + phase, 1000))));
+        let runs = Vec::from_iter(shown.chunk_by(PartialEq::eq).map(<[_]>::len));
+        prop_assert!(runs[1..runs.len() - 1].iter().all(|run| *run == repeats as usize), "{runs:?}");
+    }
+
+    #[test]
     fn jitter_drops_no_frame_at_any_phase(errors in proptest::collection::vec(-8..=8_i64, 200), phase in 0..40_i128) {
         let times = Vec::from_iter((0..).zip(&errors).map(|(frame, error)| 40 * frame + error - errors[0]));
         let table = FrameTable::new(1000, 1, &times, 8000);
