@@ -283,6 +283,7 @@ pub(super) fn prepare(
         known
             .warnings
             .extend(late.cropped_sources(&known.timeline).unwrap_or_default());
+        known.warnings.extend(late.dropped_frames(&known.timeline));
     }
     if let Some(made) = speech::instead_of_plan(
         &*tools.engine()?,

@@ -105,6 +105,10 @@ pub(super) fn preview(
     // The edge drops these if the request has a size.
     let cropped = late.and_then(|late| late.cropped_sources(&known.timeline));
     let mut cropped = cropped.unwrap_or_else(|| known.timeline.cropped_sources());
+    cropped.extend(
+        late.iter()
+            .flat_map(|late| late.dropped_frames(&known.timeline)),
+    );
     for unread in order
         .placeholders
         .iter()

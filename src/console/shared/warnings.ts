@@ -64,6 +64,7 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["transcript_pending", "note"],
   ["caption_outside_element", "warning"],
   ["source_shorter_than_out_point", "warning"],
+  ["frames_dropped", "warning"],
   ["source_cropped", "warning"],
   ["source_starts_late", "warning"],
   ["source_starts_between_keyframes", "warning"],

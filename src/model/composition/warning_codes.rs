@@ -262,6 +262,9 @@ warning_codes! {
         SourceShorterThanOutPoint = "source_shorter_than_out_point", Warning,
             cause: "The source ends before `out_point` or `freeze_at`; the rest is transparent or silent",
             remedy: "Lower `out_point`";
+        FramesDropped = "frames_dropped", Warning,
+            cause: "A video has a higher frame rate than `format_source` gives the output, and stutters",
+            remedy: "Set `frame_rate`";
         SourceCropped = "source_cropped", Warning,
             cause: "The request has no size, and a video that fills the canvas loses over 40 % of its area",
             remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`. With `format_source`, set the video's `fit`";

@@ -2,9 +2,11 @@
 
 use crate::composition::late::Format;
 use crate::composition::time::{FrameRate, MediaTime};
-use crate::composition::{Composition, Element, ElementKind, RelativeDuration};
-use crate::output::Container;
-use crate::timeline::Source;
+use crate::composition::{
+    Composition, Element, ElementKind, LateRequest, RelativeDuration, Warning, WarningCode,
+};
+use crate::output::{Container, Holds};
+use crate::timeline::{MediaInfo, Source, Timeline};
 
 const STANDARD_RATES: [(u32, u32); 9] = [
     (24_000, 1001),
@@ -39,25 +41,21 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
     let info = &sources.get(index)?.info;
     let video = info.video.as_ref()?;
     let frames = &video.frames;
-    let nominal = frames.nominal_rate();
-    // Dropped frames do not lower a standard rate.
-    let recorded = nominal
-        .filter(|rate| standard_rate(*rate).is_some())
-        .unwrap_or(0.0);
-    let motion = frames
-        .motion_rate()
-        .filter(|rate| *rate > recorded * (1.0 + TOLERANCE));
-    let rate = motion.map(for_motion).or(nominal);
-    let mut rate = rate
-        .or_else(|| frames.average_rate())
-        .filter(|rate| info.moves() && *rate > 0.0)
-        .unwrap_or(STILL_RATE);
+    let mut rate = rate_of(info).unwrap_or(STILL_RATE);
     let has_other_footage = sources.iter().filter(|source| source.info.moves()).count() > 1;
     if rate.round() < LOW_RATE
         && (has_other_footage
             || needs_more_frames(composition, element, nearest_rate(rate.max(1.0))?))
     {
-        rate *= (SMOOTH_RATE / rate).ceil();
+        let videos = sources.iter().filter(|source| !source.info.is_image());
+        let fastest = videos
+            .filter_map(|source| rate_of(&source.info))
+            .fold(0.0, f64::max);
+        if fastest >= SMOOTH_RATE * (1.0 - TOLERANCE) {
+            rate = fastest;
+        } else {
+            rate *= (SMOOTH_RATE / rate).ceil();
+        }
     }
     let divided = rate / (rate / (MAX_RATE * (1.0 + TOLERANCE))).ceil();
     if standard_rate(divided).is_some() {
@@ -76,6 +74,61 @@ pub(super) fn of(composition: &Composition, element: usize, sources: &[Source]) 
             MediaTime::from_nanos(length).as_f64()
         }),
     })
+}
+
+/// The rate that shows all frames of a source. `None`: it does not move.
+fn rate_of(info: &MediaInfo) -> Option<f64> {
+    let frames = &info.video.as_ref()?.frames;
+    let nominal = frames.nominal_rate();
+    // Dropped frames do not lower a standard rate.
+    let recorded = nominal
+        .filter(|rate| standard_rate(*rate).is_some())
+        .unwrap_or(0.0);
+    let motion = frames
+        .motion_rate()
+        .filter(|rate| *rate > recorded * (1.0 + TOLERANCE));
+    let rate = motion.map(for_motion).or(nominal);
+    rate.or_else(|| frames.average_rate())
+        .filter(|rate| info.moves() && *rate > 0.0)
+}
+
+impl LateRequest {
+    /// The warnings for videos that stutter at the frame rate of `format_source`.
+    #[doc(hidden)]
+    pub fn dropped_frames(&self, timeline: &Timeline) -> Vec<Warning> {
+        let composition = &timeline.composition;
+        let rate = composition.frame_rate;
+        let output = f64::from(rate.numerator()) / f64::from(rate.denominator());
+        let is_moving = !matches!(
+            composition.output_format.facts().holds,
+            Holds::Sound | Holds::Still
+        );
+        let decides = is_moving && !self.states("frame_rate") && output < MAX_GIF_RATE;
+        let Some(own) = self.fields.format_source.filter(|_| decides) else {
+            return Vec::new();
+        };
+        let warning = |element: &Element| {
+            let ElementKind::Video(video) = &element.kind else {
+                return None;
+            };
+            let source = rate_of(timeline.source_of(element.index)?.1)?;
+            let ratio = source * video.clip.speed.min(1.0) / output;
+            // Every other frame of 60 fps is smooth.
+            let is_even =
+                output.round() >= SMOOTH_RATE && (ratio / ratio.round() - 1.0).abs() <= TOLERANCE;
+            (ratio > 1.0 + VARIABLE_TOLERANCE && !is_even && video.freeze_at.is_none()).then(|| {
+                let message = format!(
+                    "the video has {source:.0} fps, but format_source gives the output {output:.0}; set frame_rate to keep its frames"
+                );
+                Warning::of(element.path(), WarningCode::FramesDropped, message)
+            })
+        };
+        let others = composition
+            .elements
+            .iter()
+            .filter(|element| element.index != own && element.is_visible());
+        others.filter_map(warning).collect()
+    }
 }
 
 /// The standard rate that shows all frames of a variable source while it moves.

@@ -127,3 +127,25 @@ fn a_portrait_clip_after_a_landscape_one_warns_unless_it_has_a_fit() {
         );
     }
 }
+
+#[test]
+fn a_faster_clip_raises_a_low_rate_and_otherwise_warns() {
+    for (first, second, given, rate, warnings) in [
+        (1, 30, None, 30, 0),
+        (1, 12, None, 24, 0),
+        (16, 30, None, 16, 1),
+        (15, 30, None, 15, 1),
+        (24, 30, None, 24, 1),
+        (30, 60, None, 30, 0),
+        (30, 24, None, 30, 0),
+        (16, 30, Some(16), 16, 0),
+    ] {
+        let body = json!({"format_source": "clip", "frame_rate": given, "elements": [clip("video", json!({})),
+            {"type": "video", "source_url": "https://a.example/b", "time": {"after": "clip"}}]});
+        let sources = [first, second].map(|rate| video(160, 90, frames(0, rate, 60)));
+        let (timeline, _) = resolved(&body, sources.into()).unwrap();
+        let dropped = validated(&body).late.unwrap().dropped_frames(&timeline);
+        let found = (timeline.composition.frame_rate.numerator(), dropped.len());
+        assert_eq!(found, (rate, warnings), "{first} and {second} fps");
+    }
+}
