@@ -36,8 +36,20 @@ pub(super) fn of_transport_stream(
     None
 }
 
-/// The payload of an audio or private PES packet that starts in `packet` (ISO/IEC 13818-1, 2.4.3).
-fn audio_payload(packet: &[u8; 188]) -> Option<&[u8]> {
+/// Whether a video PES packet starts in an MPEG-TS segment.
+pub(super) fn has_video(segment: impl Read) -> bool {
+    let mut segment = BufReader::with_capacity(64 << 10, segment);
+    let mut packet = [0; 188];
+    while segment.read_exact(&mut packet).is_ok() {
+        if matches!(pes_start(&packet), Some([0, 0, 1, 0xe0..=0xef, ..])) {
+            return true;
+        }
+    }
+    false
+}
+
+/// The bytes of a PES packet that starts in `packet` (ISO/IEC 13818-1, 2.4.3).
+fn pes_start(packet: &[u8; 188]) -> Option<&[u8]> {
     let starts_unit = packet[0] == 0x47 && packet[1] & 0x40 != 0;
     let has_adaptation_field = packet[3] & 0x20 != 0;
     let start = if has_adaptation_field {
@@ -45,7 +57,12 @@ fn audio_payload(packet: &[u8; 188]) -> Option<&[u8]> {
     } else {
         4
     };
-    match packet.get(start..)? {
+    packet.get(start..).filter(|_| starts_unit)
+}
+
+/// The payload of an audio or private PES packet that starts in `packet`.
+fn audio_payload(packet: &[u8; 188]) -> Option<&[u8]> {
+    match pes_start(packet)? {
         [
             0,
             0,
@@ -57,7 +74,7 @@ fn audio_payload(packet: &[u8; 188]) -> Option<&[u8]> {
             _,
             header_bytes,
             rest @ ..,
-        ] if starts_unit => rest.get(usize::from(*header_bytes)..),
+        ] => rest.get(usize::from(*header_bytes)..),
         _ => None,
     }
 }

@@ -65,7 +65,7 @@ impl<'a> Period<'a> {
         Ok(period)
     }
 
-    /// With all its streams. Cameras declare audio that they never send, which `FFmpeg` cannot copy.
+    /// With all its streams. Cameras declare audio that they never send, and radios video, which `FFmpeg` cannot copy.
     async fn of(
         ffmpeg: &Ffmpeg<'_>,
         track: &'a Track,
@@ -76,6 +76,11 @@ impl<'a> Period<'a> {
                 if track.audio_format.is_none() && cause.contains("sample rate not set") =>
             {
                 Self::measured(ffmpeg, track, range, "-map 0:V:0").await
+            }
+            Err(FetchError::Unsupported(cause))
+                if !track.has_video && cause.contains("dimensions not set") =>
+            {
+                Self::measured(ffmpeg, track, range, "-map 0:a").await
             }
             measured => measured,
         }

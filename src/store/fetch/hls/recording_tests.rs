@@ -164,3 +164,19 @@ async fn audio_that_is_only_declared_is_no_error() {
         .unwrap();
     assert_eq!(packets(path, "result.mp4")[0].len(), 50);
 }
+
+#[tokio::test]
+async fn video_that_is_only_declared_is_no_error() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    ffmpeg(
+        path,
+        "-f lavfi -i color=s=32x32:d=2 -f lavfi -i sine=d=2 -bsf:v noise=dropamount=1 a.m3u8",
+    );
+    let playlist = fs::read_to_string(path.join("a.m3u8")).unwrap();
+    imported_by("ffmpeg", path, &playlist, Fault::None)
+        .await
+        .unwrap();
+    let audio = |file| packets(path, &format!("{file} -map 0:a"))[0].len();
+    assert_eq!(audio("result.mp4"), audio("a0.ts"));
+}

@@ -44,6 +44,8 @@ pub(super) struct Track {
     /// Whether the playlist rounds durations to seconds.
     pub(super) is_rounded: bool,
     audio_pid: Option<u16>,
+    /// Whether an MPEG-TS segment has had a video packet.
+    pub(super) has_video: bool,
     /// The latest that a segment had.
     pub(super) audio_format: Option<AudioFormat>,
     /// The size of each segment since the last discontinuity, and the digest of its ends, which have timestamps.
@@ -80,6 +82,7 @@ impl Track {
             segments: Vec::new(),
             is_rounded: false,
             audio_pid: None,
+            has_video: false,
             audio_format: None,
             seen: BTreeSet::new(),
         }
@@ -160,6 +163,8 @@ impl Track {
                 "repeats an earlier segment, without EXT-X-DISCONTINUITY",
             ));
         }
+        self.has_video = self.has_video
+            || container == Container::Ts && audio_format::has_video(part(&file, &bytes)?);
         let format = match container {
             Container::Ts => {
                 audio_format::of_transport_stream(part(&file, &bytes)?, &mut self.audio_pid)
