@@ -100,7 +100,22 @@ impl Timeline {
         !element.is_in_flow()
             && (is_sized
                 || element.offset_path().is_some()
+                || self.scrolls(element)
                 || keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some()))
+    }
+
+    /// Whether an element slides for at least half of its duration, as credits do.
+    fn scrolls(&self, element: &Element) -> bool {
+        let (Some(visual), Some((start, end))) = (element.visual(), self.span(element)) else {
+            return false;
+        };
+        let length = (end - start).as_f64();
+        visual.motion.iter().any(|motion| {
+            let share = motion
+                .fraction
+                .or(motion.duration.map(|own| own.as_f64() / length));
+            motion.kind.name.starts_with("slide_") && share.is_some_and(|share| share >= 0.5)
+        })
     }
 
     /// One warning for each box that its content exceeds, and for each child without space. `known` is by element index.

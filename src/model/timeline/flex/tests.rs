@@ -261,6 +261,15 @@ fn overflow_is_one_warning_unless_it_is_intended() {
         (json!({"width": 100, "clip": true, "elements": row}), &[]),
         (json!({"flex_wrap": "wrap", "elements": row}), &[]),
         (
+            json!({"flex_direction": "column", "elements": row, "y": "100%", "y_anchor": 0,
+                "motion": [{"type": "slide_up", "reversed": true, "duration": "100%"}]}),
+            &[],
+        ),
+        (
+            json!({"flex_direction": "column", "elements": row, "motion": [{"type": "slide_up", "duration": 0.1}]}),
+            &["box_overflow"],
+        ),
+        (
             json!({"elements": [{"type": "text", "text": "wider than the canvas"}]}),
             &[],
         ),
