@@ -351,6 +351,12 @@ impl ApiError {
         self
     }
 
+    /// Appends a sentence to the message.
+    pub(crate) fn with_advice(mut self, advice: &str) -> Self {
+        self.message = format!("{} {advice}", self.message);
+        self
+    }
+
     /// The same with a suggestion on its last reason.
     #[must_use]
     pub(crate) fn with_suggestion(mut self, suggestion: Option<String>) -> Self {

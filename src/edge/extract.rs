@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
+use axum::http::HeaderMap;
 use axum::http::header::{self, HeaderName};
 use axum::http::request::Parts;
 use cluster::model::JobId;
@@ -74,6 +75,24 @@ impl FromRequestParts<Edge> for RenderId {
             .and_then(|Path(text)| JobId::from_str(&text).ok())
             .map(Self)
             .ok_or_else(|| ApiError::not_found("render"))
+    }
+}
+
+/// Whether a request's body is a multipart form.
+pub(super) fn is_form(headers: &HeaderMap) -> bool {
+    essence(headers.get(header::CONTENT_TYPE)) == "multipart/form-data"
+}
+
+/// Adds the remedy for a file or a form that was posted instead of JSON.
+fn advised(error: ApiError, parts: &Parts, is_json: bool) -> ApiError {
+    if parts.uri.path().ends_with("/uploads") && !is_json {
+        error.with_advice(
+            "An upload has two steps: POST JSON with its `content_type` here, then PUT the file's bytes to the `upload_url`.",
+        )
+    } else if is_form(&parts.headers) {
+        error.with_advice("Send the fields as JSON, not as a form; files go to POST /v1/uploads.")
+    } else {
+        error
     }
 }
 
@@ -177,13 +196,14 @@ impl JsonBody {
             } else {
                 ""
             };
-            ApiError::new(
+            let error = ApiError::new(
                 Code::UnsupportedMediaType,
                 format!("The body must be declared as `Content-Type: application/json`{or_csv}."),
-            )
+            );
+            advised(error, parts, is_json)
         };
         if declared.is_some_and(|length| length > limit) {
-            return Err(too_large(limit));
+            return Err(advised(too_large(limit), parts, is_json));
         }
         // A body of another type is refused without being read, unless its size alone is
         // reason enough.
@@ -295,7 +315,7 @@ fn essence(content_type: Option<&axum::http::HeaderValue>) -> String {
 ///
 /// # Errors
 /// A 400 for anything but one header of 1–255 printable ASCII characters.
-pub(super) fn idempotency_key(headers: &axum::http::HeaderMap) -> Result<Option<String>, ApiError> {
+pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
     let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
     let Some(value) = values.next() else {
         return Ok(None);

@@ -253,6 +253,9 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
     if let Some(message) = search::unsupported(head) {
         return Some(message);
     }
+    if let Some(message) = wrapped(head) {
+        return Some(message);
+    }
     if head.starts_with(b"%PDF") {
         return Some("the file is a PDF; export the page as PNG or SVG");
     }
@@ -283,6 +286,26 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
     } else {
         return None;
     })
+}
+
+/// The message for a file that its HTTP client has encoded.
+fn wrapped(head: &[u8]) -> Option<&'static str> {
+    let start = String::from_utf8_lossy(&head[..head.len().min(256)]).to_ascii_lowercase();
+    let start = start.trim_start_matches(['"', '\r', '\n']);
+    let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=\r\n".contains(&byte);
+    if start.starts_with("--") && start.contains("content-disposition: form-data") {
+        Some(
+            "the file was sent as a multipart form; send its bytes as the whole body (curl -T FILE, or a binary body in n8n)",
+        )
+    } else if start.starts_with("data:") && start.contains(";base64,")
+        || start.len() >= 64 && start.bytes().all(is_base64)
+    {
+        Some(
+            "the file is Base64 text; decode it, and send its bytes as the whole body (curl -T FILE)",
+        )
+    } else {
+        None
+    }
 }
 
 /// Whether lower-case text is the begin of a web page.
@@ -319,6 +342,22 @@ pub fn without_prologue(mut text: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_form_and_base64_are_named() {
+        let base64 = "AAAAIGZ0eXBpc29t".repeat(9);
+        for (head, named) in [
+            (
+                "--x\r\nContent-Disposition: form-data; name=\"file\"\r\n\r\n\0\0\0 ftypisom",
+                "multipart form",
+            ),
+            (&base64, "Base64"),
+            ("data:video/mp4;base64,AAAAIGZ0", "Base64"),
+        ] {
+            assert!(mistaken(head.as_bytes()).unwrap().contains(named), "{head}");
+        }
+        assert_eq!(mistaken("plain words ".repeat(9).as_bytes()), None);
+    }
 
     #[test]
     fn containers_are_recognised_by_their_first_bytes() {

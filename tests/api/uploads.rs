@@ -45,6 +45,36 @@ fn link(upload: &Value) -> &str {
 }
 
 #[tokio::test]
+async fn a_form_or_base64_in_place_of_a_file_is_named() {
+    let world = World::new();
+    let message = |answer: Answer| answer.json()["error"]["message"].to_string();
+    let form = post("/v1/uploads").body(Body::from("--x"));
+    let mut form = form.unwrap();
+    form.headers_mut().insert(
+        "content-type",
+        "multipart/form-data; boundary=x".parse().unwrap(),
+    );
+    assert!(message(world.send(form).await).contains("two steps"));
+    let upload = created(
+        &world,
+        &json!({"content_type": "video/mp4", "size_bytes": 6}),
+    )
+    .await;
+    let encoded = message(put(&world, link(&upload), "video/mp4", b"QUJDREVG").await);
+    assert!(encoded.contains("Base64"), "{encoded}");
+    let form = message(
+        put(
+            &world,
+            link(&upload),
+            "multipart/form-data; boundary=x",
+            b"--x ABCDEF --x--",
+        )
+        .await,
+    );
+    assert!(form.contains("as a form"), "{form}");
+}
+
+#[tokio::test]
 async fn an_upload_is_offered_a_link_that_takes_the_file_once() {
     let world = World::new();
     let upload = created(&world, &clip()).await;

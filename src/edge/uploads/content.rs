@@ -15,7 +15,7 @@ use super::arrival::part_length;
 use super::body::UploadBody;
 use super::links::Piece;
 use super::read::{is_pending, settled, unexpected};
-use super::receive::{BodyLength, announced, receive};
+use super::receive::{BodyLength, announced, receive, unwrapping_advice};
 use crate::access::{ensure_active, reserve_body};
 use crate::composition::ContentType;
 use crate::context::Edge;
@@ -80,13 +80,18 @@ pub(crate) async fn content(
         && content_type != ContentType::Unknown
         && ContentType::parse(given) != Some(content_type)
     {
-        return Err(ApiError::new(
+        let error = ApiError::new(
             Code::UnsupportedMediaType,
             format!(
                 "Send the file with `Content-Type: {declared}`, as declared when the upload was \
              created."
             ),
-        ));
+        );
+        return Err(if essence.eq_ignore_ascii_case("multipart/form-data") {
+            error.with_advice(&unwrapping_advice("as a form"))
+        } else {
+            error
+        });
     }
     let _place = edge.places.uploads.admit(&asset.new.workspace, NO_PLACE)?;
     // One of declared length was counted when it was made.

@@ -16,6 +16,7 @@ use crate::access::ensure_active;
 use crate::composition::{Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
+use crate::extract::is_form;
 use crate::store::StoreError;
 
 /// The length that a body must have.
@@ -62,6 +63,24 @@ pub(super) fn announced(headers: &HeaderMap) -> Option<u64> {
     length.to_str().ok()?.parse().ok()
 }
 
+/// How a client has probably encoded a file whose body has the wrong `length`.
+fn likely_encoding(headers: &HeaderMap, length: u64, expected: BodyLength) -> Option<&'static str> {
+    if is_form(headers) {
+        return Some("as a form");
+    }
+    // Line breaks and a `data:` prefix add a little.
+    let base64 = expected.exactly?.div_ceil(3) * 4;
+    (base64..=base64 + base64 / 32 + 64)
+        .contains(&length)
+        .then_some("in Base64")
+}
+
+pub(super) fn unwrapping_advice(encoding: &str) -> String {
+    format!(
+        "The file seems to be sent {encoding}; send its bytes as the whole body (curl -T FILE)."
+    )
+}
+
 /// Stores the body of `upload` and returns its length.
 ///
 /// # Errors
@@ -77,8 +96,11 @@ pub(super) async fn receive(
 ) -> Result<u64, ApiError> {
     // What is wrong from the start is not waited for.
     if let Some(length) = announced(headers) {
-        expected.allow(length)?;
-        expected.end(length)?;
+        let fits = expected.allow(length).and_then(|()| expected.end(length));
+        fits.map_err(|error| match likely_encoding(headers, length, expected) {
+            Some(encoding) => error.with_advice(&unwrapping_advice(encoding)),
+            None => error,
+        })?;
     }
     let incoming = Incoming {
         edge: edge.clone(),
