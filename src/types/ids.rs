@@ -116,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(20);
+    pub const NEWEST: Self = Self(21);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -141,6 +141,9 @@ impl Level {
 
     /// The first level at which a job can be pinned to a capability, and a standalone task can have a plan.
     pub const PINS: Self = Self(20);
+
+    /// The first level at which a render's file is a source, and a webhook URL has credentials or over 1,024 characters.
+    pub const LINKS: Self = Self(21);
 
     /// The level, if this build supports it.
     ///

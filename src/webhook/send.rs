@@ -96,6 +96,7 @@ impl Sender {
         headers: &[(&'static str, String)],
     ) -> Result<u16, String> {
         let url = self.guard.admit(message.url);
+        // reqwest sends the URL's credentials as Basic authentication.
         let mut request = self
             .client
             .post(url.map_err(|error| forbidden(&error))?)
@@ -106,6 +107,9 @@ impl Sender {
         }
         let response = request.send().await.map_err(|error| unsent(&error))?;
         let status = response.status().as_u16();
+        if let Some(target) = redirect_target(&response) {
+            tracing::warn!(id = %message.id, status, %target, "a webhook receiver redirects, which counts as a failure; respond with 2xx, or use the final URL");
+        }
         // The connection can be used again once its answer was read.
         let mut left = ANSWER;
         let mut answer = response.bytes_stream();
@@ -117,6 +121,18 @@ impl Sender {
         }
         Ok(status)
     }
+}
+
+/// Where a response redirects to, without credentials, query and fragment.
+fn redirect_target(response: &reqwest::Response) -> Option<String> {
+    let location = response.headers().get(reqwest::header::LOCATION);
+    let location = location.filter(|_| response.status().is_redirection())?;
+    let target = response.url().join(location.to_str().ok()?).ok()?;
+    Some(format!(
+        "{}{:.200}",
+        target.origin().ascii_serialization(),
+        target.path()
+    ))
 }
 
 /// The guard's refusal without the address that it refused.

@@ -159,11 +159,6 @@ async fn what_an_endpoint_cannot_be_is_named() {
         (json!({}), "url", "required"),
         (json!({"url": "ftp://example.com"}), "url", "type"),
         (
-            json!({"url": "https://me:secret@example.com/"}),
-            "url",
-            "type",
-        ),
-        (
             json!({"url": "https://example.com/", "evnts": []}),
             "evnts",
             "unknown_field",

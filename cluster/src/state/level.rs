@@ -25,6 +25,7 @@
 //! | 18 | a batch skips the rows that inherit the nil render |
 //! | 19 | setbacks: waits for origins, free faults of nodes, one change of fingerprint; restarts count as losses, with backoff and probation |
 //! | 20 | a stage without tasks pins its job to a capability; a standalone task may have a plan |
+//! | 21 | a request or an import may name a render's stored file; a webhook URL may have credentials, and 2,083 characters |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

@@ -288,6 +288,7 @@ pub(crate) async fn create(
         Prologue::New(request, row) => (request, row),
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
     };
+    edge.require_level_for_webhook(request.webhook_url.as_deref())?;
     let numbers_duplicates = request.number_duplicates == Some(true);
     if numbers_duplicates {
         edge.require_level("number duplicate file names", NUMBERING_LEVEL)?;

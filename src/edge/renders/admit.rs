@@ -218,6 +218,7 @@ pub(crate) async fn admit(
     if has_subtitle_file {
         edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;
     }
+    edge.require_level_for_webhook(webhook_url.as_deref())?;
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,

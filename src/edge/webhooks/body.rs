@@ -5,6 +5,7 @@ use cluster::model::{Delivery, DeliveryStatus, Endpoint, LogTime, Subject, Targe
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::urls::masked;
 use crate::timestamp::rfc3339;
 
 /// The statuses of deliveries with their names.
@@ -54,7 +55,7 @@ impl WebhookBody {
         Self {
             id: endpoint.id.to_string(),
             object: "webhook",
-            url: endpoint.url.clone(),
+            url: masked(&endpoint.url),
             events: endpoint.events.iter().map(|kind| kind.name()).collect(),
             status: if endpoint.disabled.is_some() {
                 "disabled"
@@ -175,10 +176,10 @@ impl DeliveryBody {
     /// A delivery, with where it goes by this state.
     pub(super) fn of(delivery: &Delivery, state: &State) -> Self {
         let (webhook_id, url) = match &delivery.target {
-            Target::Url(url) => (None, Some(url.clone())),
+            Target::Url(url) => (None, Some(masked(url))),
             Target::Endpoint(id) => {
                 let endpoint = state.endpoints.get(id);
-                let url = endpoint.map(|endpoint| endpoint.url.clone());
+                let url = endpoint.map(|endpoint| masked(&endpoint.url));
                 (Some(id.to_string()), url)
             }
         };

@@ -43,6 +43,7 @@ pub(crate) async fn create(
     });
     let wanted = judged.await?;
     edge.refuse_if_draining()?;
+    edge.require_level_for_webhook(Some(&wanted.url))?;
     let events = match wanted.events {
         Some(Chosen(wanted)) => EventKind::ALL
             .into_iter()

@@ -219,12 +219,7 @@ fn each_thing_wrong_with_a_composition_has_its_path_and_code() {
         ),
         (json!({"metadata": {"k": 1}}), "metadata.k", Type),
         (
-            json!({"webhook_url": "https://user:secret@a.example"}),
-            "webhook_url",
-            Range,
-        ),
-        (
-            json!({"webhook_url": format!("https://a.example/{}", "x".repeat(1024))}),
+            json!({"webhook_url": format!("https://a.example/{}", "x".repeat(2083))}),
             "webhook_url",
             Range,
         ),

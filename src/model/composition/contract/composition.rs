@@ -19,7 +19,7 @@ use crate::composition::fields::numbers::{Bool, Integer, Number, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{
-    COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, PlainUrl,
+    COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, WebhookUrl,
 };
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
@@ -60,7 +60,7 @@ object! {
         /// Custom strings returned with the render: up to 50 keys of up to 40 characters, values of up to 500.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this render's events instead of the registered webhook endpoints.
-        webhook_url: String, optional = PlainUrl { most: 1024 };
+        webhook_url: String, optional = WebhookUrl;
         /// Codec, quality and bitrate settings.
         encoding: Encoding, or "{}" = Nested::<Encoding>::NEW;
         /// External storage that the finished output is copied to.

@@ -12,7 +12,7 @@ use crate::composition::fields::nested::{Labels, Text};
 use crate::composition::fields::numbers::{Bool, Integer, Number};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
-use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, WHOLE_FILE_NAME};
+use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, WHOLE_FILE_NAME, WebhookUrl};
 
 object! {
     /// A request to upload a media file.
@@ -55,7 +55,7 @@ object! {
         /// Strings for the client's own use, returned with the task.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
-        webhook_url: String, optional = PlainUrl { most: 1024 };
+        webhook_url: String, optional = WebhookUrl;
     }
 
     /// A request to transcribe speech.
@@ -77,7 +77,7 @@ object! {
         /// Strings for the client's own use, returned with the task.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
-        webhook_url: String, optional = PlainUrl { most: 1024 };
+        webhook_url: String, optional = WebhookUrl;
         /// Not supported: label the speakers with another tool, and pass its file as `captions_url`.
         speaker_labels: bool, or "false" = Bool, unsupported;
         /// Not supported: analyse the transcript with another tool.
@@ -101,7 +101,7 @@ object! {
     /// A request to register a webhook endpoint.
     WebhookRequest / WebhookGiven = "webhook" {
         /// HTTP(S) URL that receives the events, without a username or password.
-        url: String, required = PlainUrl { most: 1024 };
+        url: String, required = WebhookUrl;
         /// Event types to deliver. Defaults to those of renders and assets, except `render.progress`.
         events: Chosen<Event>, optional = Choices::<Event>::NEW;
     }

@@ -6,7 +6,7 @@ use crate::composition::fields::nested::Labels;
 use crate::composition::fields::numbers::Bool;
 use crate::composition::fields::numbers::Number;
 use crate::composition::fields::object::object;
-use crate::composition::fields::spelled::{NAME, PRONUNCIATIONS, PlainUrl, SPOKEN_TEXT, VOICE};
+use crate::composition::fields::spelled::{NAME, PRONUNCIATIONS, SPOKEN_TEXT, VOICE, WebhookUrl};
 
 object! {
     /// Text that a voice speaks.
@@ -31,7 +31,7 @@ object! {
         /// Strings for the client's own use, returned with the task.
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
-        webhook_url: String, optional = PlainUrl { most: 1024 };
+        webhook_url: String, optional = WebhookUrl;
     } including {
         /// The text and its voice.
         speech: Utterance;

@@ -181,7 +181,13 @@ pub(super) fn url(value: &Value) -> Result<String, Misfit> {
             "must have at most {MAX_URL} characters"
         )));
     }
-    let url = Url::parse(text).map_err(|_| Misfit::of_type("an absolute URL", value))?;
+    let url = Url::parse(text).map_err(|_| {
+        // The message must not repeat a password.
+        let masked = text
+            .rsplit_once('@')
+            .map(|(_, rest)| Value::from(format!("***@{rest}")));
+        Misfit::of_type("an absolute URL", masked.as_ref().unwrap_or(value))
+    })?;
     if !matches!(url.scheme(), "http" | "https") {
         return Err(Misfit::range("must be an http or https URL"));
     }
@@ -209,14 +215,20 @@ fn is_local_path(text: &str) -> bool {
     }
 }
 
-/// An http or https URL of at most `most` characters, without user and password.
-pub(super) fn plain_url(value: &Value, most: usize) -> Result<String, Misfit> {
+/// A URL of at most `most` characters.
+pub(super) fn bounded_url(value: &Value, most: usize) -> Result<String, Misfit> {
     let text = url(value)?;
     if text.len() > most {
         return Err(Misfit::range(format!(
             "must have at most {most} characters"
         )));
     }
+    Ok(text)
+}
+
+/// An http or https URL of at most `most` characters, without user and password.
+pub(super) fn plain_url(value: &Value, most: usize) -> Result<String, Misfit> {
+    let text = bounded_url(value, most)?;
     let has_user =
         Url::parse(&text).is_ok_and(|url| !url.username().is_empty() || url.password().is_some());
     if has_user {

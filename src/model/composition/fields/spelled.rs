@@ -280,6 +280,33 @@ impl Kind for PlainUrl {
     }
 }
 
+/// The URL of a webhook receiver, which may have credentials.
+pub(crate) struct WebhookUrl;
+
+impl WebhookUrl {
+    /// The hosted API's limit.
+    const MOST: usize = 2083;
+}
+
+impl Described for WebhookUrl {
+    fn schema(&self, _: &mut Map<String, Value>) -> Value {
+        json!({ "type": "string", "format": "uri", "maxLength": Self::MOST })
+    }
+
+    #[cfg(test)]
+    fn another(&self) -> Value {
+        HTTP_URL.another()
+    }
+}
+
+impl Kind for WebhookUrl {
+    type Given = String;
+
+    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<String> {
+        keep(notation::bounded_url(value, Self::MOST), path, report)
+    }
+}
+
 /// A number from 0 to 255, or a language tag.
 fn track(value: &Value) -> Result<TrackChoice, Misfit> {
     const LONGEST: usize = 35;
