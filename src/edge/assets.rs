@@ -17,6 +17,7 @@ use super::body::WarningBody;
 use super::context::{Edge, Shared};
 use super::creation::{conflict, created, replayed};
 use super::error::{ApiError, Code};
+use crate::own_files::FileLink;
 use crate::plan::Probe;
 use crate::plan::asset_url;
 use crate::store::Purpose;
@@ -201,8 +202,13 @@ impl Edge {
     ///
     /// # Errors
     /// 402 and 429 when its workspace has as much as it may, 503 when there is no room for it.
-    pub(super) async fn create_asset(&self, new: NewAsset) -> Result<Created, ApiError> {
+    pub(super) async fn create_asset(&self, mut new: NewAsset) -> Result<Created, ApiError> {
         self.refuse_if_draining()?;
+        if let Some(link) = new.url.as_deref().and_then(FileLink::parse)
+            && let Some(file) = self.own_file(&new.workspace, &link, self.now())?
+        {
+            new.url = Some(file.as_import(&link.url));
+        }
         // Until applied state counts the asset.
         let _reserved = reserve_asset(self, &new).await?;
         if new.asset.kind != AssetKind::Probe {

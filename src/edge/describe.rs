@@ -248,12 +248,7 @@ impl Shared {
         part: FilePart,
         details: &Details,
     ) -> Result<SignedLink, ApiError> {
-        let object = match part {
-            FilePart::Output => Some(artifact.object.clone()),
-            FilePart::Thumbnail => artifact.thumbnail.clone(),
-            FilePart::Captions => keys::captions_of(&artifact.object),
-        };
-        let key = object.ok_or_else(ApiError::internal)?.key;
+        let key = part.object_of(artifact).ok_or_else(ApiError::internal)?.key;
         let (filename, content_type) = match part {
             FilePart::Output => (artifact.filename.clone(), artifact.content_type.as_str()),
             FilePart::Thumbnail => ("thumbnail.jpg".to_owned(), "image/jpeg"),

@@ -40,6 +40,7 @@ mod memory;
 mod offers;
 mod openapi;
 mod ops;
+mod own_files;
 mod pages;
 mod params;
 mod places;

@@ -1,13 +1,14 @@
 //! Signed, expiring links to the files of a render. A link is all the authority it needs, so
 //! the signature covers everything it names; checking takes the same time for every guess.
 
-use cluster::model::{JobId, LogTime};
+use cluster::model::{Artifact, JobId, LogTime, ObjectRef};
 use hmac::{Hmac, KeyInit, Mac};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use sha2::Sha256;
 
 use super::config::SigningKey;
 use super::error::{ApiError, Code};
+use crate::store::keys;
 
 /// Which file of a render.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +28,15 @@ impl FilePart {
             Self::Output => "output",
             Self::Thumbnail => "thumbnail",
             Self::Captions => "captions",
+        }
+    }
+
+    /// Its object, if the render has that file.
+    pub(crate) fn object_of(self, artifact: &Artifact) -> Option<ObjectRef> {
+        match self {
+            Self::Output => Some(artifact.object.clone()),
+            Self::Thumbnail => artifact.thumbnail.clone(),
+            Self::Captions => keys::captions_of(&artifact.object),
         }
     }
 

@@ -42,7 +42,7 @@ pub(super) fn of_plan(error: &PlanError) -> Failure {
 }
 
 /// A source that could not be fetched; `path` names the field that uses it.
-fn of_fetch(error: &FetchError, path: &str) -> Failure {
+pub(super) fn of_fetch(error: &FetchError, path: &str) -> Failure {
     let is_of_store = matches!(error, FetchError::StoreOutage(_));
     Failure {
         code: error.code().to_owned(),

@@ -13,6 +13,7 @@ mod cancel;
 mod captions;
 mod catalogue;
 mod certificates;
+mod chained;
 mod codecs;
 mod command_line;
 mod coordinators;

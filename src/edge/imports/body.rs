@@ -87,7 +87,11 @@ impl Shared {
             status: status_name(asset.status),
             waiting_reason: wait.map(Wait::name),
             progress,
-            url: asset.new.url.clone(),
+            url: asset
+                .new
+                .url
+                .as_deref()
+                .map(|stored| crate::plan::OwnFile::of_import(stored).0),
             filename: asset
                 .new
                 .filename

@@ -18,7 +18,8 @@ use crate::composition::{ElementKind, Validated, Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
-use crate::plan::{RequestObject, assets_used, has_remote_sources};
+use crate::own_files::FileLink;
+use crate::plan::{OwnFiles, RequestObject, assets_used, has_remote_sources};
 use crate::store::keys;
 use crate::telemetry::metrics::{self, Submission as Submitted};
 use crate::template::{Expanded, Missing, Template, Values};
@@ -42,6 +43,8 @@ pub(crate) struct Checked {
     /// What it needs of render nodes, and its uploads and imports, each with a path.
     capabilities: BTreeMap<Capability, String>,
     assets: Vec<(AssetId, String)>,
+    /// The sources that may be files of other renders.
+    file_links: Vec<FileLink>,
     /// The request object to store.
     bytes: Bytes,
     /// What answers show of it.
@@ -148,6 +151,7 @@ impl Edge {
             ),
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
+            file_links: composition.source_urls().iter().filter_map(|used| FileLink::parse(&used.url)).collect(),
             task_type,
             bytes: match task_type {
 Some(REMOVE_BACKGROUND) => request.to_bytes_accepting_image(),
@@ -197,6 +201,7 @@ pub(crate) async fn admit(
         has_subtitle_file,
         capabilities,
         assets,
+        file_links,
         bytes,
         accepted,
         task_type,
@@ -219,6 +224,7 @@ pub(crate) async fn admit(
         edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;
     }
     edge.require_level_for_webhook(webhook_url.as_deref())?;
+    let bytes = own_files(edge, workspace, &file_links, origin)?.add_to(bytes);
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,
@@ -273,6 +279,27 @@ pub(crate) async fn admit(
         }
         other => Err(ApiError::unexpected("submit a render", other)),
     }
+}
+
+/// The verified ones of `links`. Those of a row need to have been valid when its batch was submitted.
+fn own_files(
+    edge: &Edge,
+    workspace: &str,
+    links: &[FileLink],
+    origin: Option<Origin>,
+) -> Result<OwnFiles, ApiError> {
+    let batch = origin.and_then(|origin| origin.batch);
+    let submitted =
+        batch.and_then(|(id, _)| Some(edge.state().library.batches.get(&id)?.created_at));
+    let submitted = submitted.unwrap_or_else(|| edge.now());
+    let mut files = OwnFiles::default();
+    for link in links {
+        let file = edge.own_file(workspace, link, submitted)?;
+        files
+            .by_url
+            .extend(file.map(|file| (link.url.clone(), file)));
+    }
+    Ok(files)
 }
 
 /// The uploads and imports that the composition uses. Whose they are, and whether they are

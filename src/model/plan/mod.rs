@@ -6,6 +6,7 @@ mod audio_chunks;
 mod content;
 mod excerpts;
 mod findings;
+mod own_files;
 mod passes;
 mod preview;
 mod probe;
@@ -29,6 +30,8 @@ pub use content::{ContentDigest, ContentHasher};
 #[doc(hidden)]
 pub use excerpts::{Spans, excerpt, render_excerpt};
 pub use findings::Findings;
+#[doc(hidden)]
+pub use own_files::{OwnFile, OwnFiles};
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};

@@ -3,14 +3,14 @@
 use std::fs::File;
 use std::path::Path;
 
-use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef};
+use framelane_types::{AssetId, Digest, ObjectKey, ObjectRef, SizeLimit};
 
 use super::download::Body;
 use super::progress::Meter;
 use super::{FetchError, Fetcher, MIN_EXCERPTED};
 use crate::blocks::BlockIndex;
 use crate::landing::blocking;
-use crate::{StoreError, keys, moving_file};
+use crate::{Purpose, StoreError, keys, moving_file};
 
 pub(super) fn key_of(owner: Option<AssetId>, name: Digest) -> ObjectKey {
     match owner {
@@ -61,6 +61,45 @@ impl Fetcher {
             self.note_use(&object.key);
         }
         Ok(object)
+    }
+
+    /// Stores a copy of `original` as a download of its bytes would be. The original must exist even if the copy does;
+    /// `None` if it does not.
+    ///
+    /// # Errors
+    /// When it is too large, or the store fails.
+    #[doc(hidden)]
+    pub async fn copy_of(
+        &self,
+        owner: Option<AssetId>,
+        original: &ObjectRef,
+        limit: Option<SizeLimit>,
+        is_alive: impl Fn(),
+    ) -> Result<Option<ObjectRef>, FetchError> {
+        if let Some(limit) = limit.filter(|limit| original.size > limit.bytes) {
+            return Err(FetchError::TooLargeForKind(limit));
+        }
+        if original.size > self.limits.bytes {
+            return Err(FetchError::TooLarge(self.limits.bytes));
+        }
+        if self.store.head(&original.key).await?.is_none() {
+            return Ok(None);
+        }
+        let copy = ObjectRef {
+            key: key_of(owner, original.sha256),
+            ..original.clone()
+        };
+        if !self.holds(&copy).await? {
+            self.store.admit(Purpose::Source, copy.size)?;
+            let copying = self.store.copy_sized(&original.key, &copy.key, copy.size);
+            match moving_file(copy.size, is_alive, copying).await {
+                Err(StoreError::NotFound(_)) => return Ok(None),
+                copied => copied?,
+            }
+            // A hard link has the age of the original, by which it could be evicted immediately.
+            self.holds(&copy).await?;
+        }
+        Ok(Some(copy))
     }
 
     /// Waits for `put`, which stores `file` as `object`, and records its block digests. A node whose store is on its own

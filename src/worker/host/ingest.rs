@@ -11,11 +11,11 @@ use cluster::model::{Arrival, Asset, AssetKind, Digest, Failure, Ingested, Objec
 use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
-use super::{Shared, goes_on, sources};
+use super::{Shared, goes_on, sources, transfer};
 use crate::composition::{ContentType, Named as _, Warning, WarningCode};
 use crate::failure::{self, FetchFailure};
 use crate::media::Report;
-use crate::plan::Probe;
+use crate::plan::{OwnFile, Probe};
 use crate::store::fetch::{ListedLength, Sniffed, Unfetched, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
@@ -71,10 +71,13 @@ pub(super) async fn take_in(
 ) -> Result<Taken, FetchFailure> {
     match (&asset.arrival, &asset.new.url) {
         (Some(arrival), _) => Ok(upload(shared, asset, arrival, scratch, progress).await?),
-        (None, Some(url)) if asset.id().kind == AssetKind::Probe => {
-            Ok(fetched(shared, asset, url, scratch, progress).await?)
-        }
-        (None, Some(url)) => import(shared, asset, url, scratch, progress).await,
+        (None, Some(stored)) => match OwnFile::of_import(stored) {
+            (_, Some(file)) => Ok(copied(shared, asset, file, scratch, progress).await?),
+            (url, None) if asset.id().kind == AssetKind::Probe => {
+                Ok(fetched(shared, asset, &url, scratch, progress).await?)
+            }
+            (url, None) => import(shared, asset, &url, scratch, progress).await,
+        },
         (None, None) => Err(failure::engine("the asset has neither an upload nor a URL").into()),
     }
 }
@@ -120,6 +123,30 @@ async fn import(
         content_type: imported.content_type,
         filename: asset.new.filename.clone().or(imported.filename),
         lengths,
+    })
+}
+
+/// An import or a probe of a render's file.
+async fn copied(
+    shared: &Shared,
+    asset: &Asset,
+    file: OwnFile,
+    scratch: &Path,
+    progress: &Arc<AtomicU64>,
+) -> Result<Taken, Failure> {
+    let owner = Some(asset.id()).filter(|id| id.kind != AssetKind::Probe);
+    let copy = transfer::copy_own(shared, owner, &file, None, "the URL", progress).await;
+    let object = copy.map_err(|mut failure| {
+        failure.path.take_if(|path| path != Failure::STORE);
+        failure
+    })?;
+    let local = sources::local_file(shared, (&object, None), scratch, progress).await;
+    let (local, _pinned) = local.map_err(|error| failure::of_store(&error))?;
+    Ok(Taken {
+        content_type: sniffed(&local, None, &file.filename).await?,
+        object,
+        filename: asset.new.filename.clone().or(Some(file.filename)),
+        lengths: Vec::new(),
     })
 }
 

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use actors::ports::{Assignment, LOST_SOURCES, Transferred};
-use cluster::model::{Digest, Epoch, Failure, JobId, ObjectKey, ObjectRef, TaskKind, TaskOutput};
+use cluster::model::{
+    AssetId, Digest, Epoch, Failure, JobId, ObjectKey, ObjectRef, TaskKind, TaskOutput,
+};
 use framelane_types::SizeLimit;
 use framelane_types::fault::MAX_ORIGIN_WAIT;
 use futures::StreamExt;
@@ -14,10 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use super::auxiliary::Driver;
 use super::excerpts::{Excerpt, WantedSpans};
-use super::{Shared, deliver, ingest, request};
+use super::{Shared, deliver, goes_on, ingest, request};
 use crate::composition::{SourceKind, SourceUse};
 use crate::failure::FetchFailure;
-use crate::plan::{self, Spans};
+use crate::plan::{self, OwnFile, OwnFiles, Spans};
 use crate::store::fetch::Wanted;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 use crate::{failure, order};
@@ -112,6 +114,8 @@ async fn fetch(
     let mut uses = composition.source_urls();
     uses.retain(SourceUse::is_remote);
     let composition = &composition;
+    let request = shared.store.get(&assignment.request.key).await;
+    let own_files = &OwnFiles::of_request(&request.map_err(|error| failure::of_store(&error))?);
     let earlier = &fetched_so_far(shared, assignment).await;
     let mut downloads = futures::stream::iter(uses)
         .map(|used| async move {
@@ -121,16 +125,21 @@ async fn fetch(
             {
                 return Ok((used.url, fetched.clone()));
             }
-            let workspace = &assignment.workspace;
-            let spans = plan::render_excerpt(composition, |url| url == used.url);
-            let fetched = fetch_one(
-                shared,
-                workspace,
-                (&used, spans.as_ref()),
-                scratch,
-                progress,
-            )
-            .await?;
+            let fetched = if let Some(file) = own_files.by_url.get(&used.url) {
+                let limit = size_limit(used.kind);
+                Fetched::Whole(copy_own(shared, None, file, limit, &used.path, progress).await?)
+            } else {
+                let workspace = &assignment.workspace;
+                let spans = plan::render_excerpt(composition, |url| url == used.url);
+                fetch_one(
+                    shared,
+                    workspace,
+                    (&used, spans.as_ref()),
+                    scratch,
+                    progress,
+                )
+                .await?
+            };
             let object = fetched.object();
             let name = keys::digest_of(&object.key).unwrap_or(object.sha256);
             let recorded = shared
@@ -191,6 +200,40 @@ async fn fetched_so_far(shared: &Shared, assignment: &Assignment) -> BTreeMap<St
         .map_or_else(|_| BTreeMap::new(), |sources| sources.by_url)
 }
 
+fn size_limit(kind: SourceKind) -> Option<SizeLimit> {
+    match kind {
+        SourceKind::Captions => Some(SizeLimit::CAPTIONS),
+        SourceKind::Table => Some(SizeLimit::LUT),
+        SourceKind::Font => Some(SizeLimit::FONT),
+        SourceKind::Video | SourceKind::Image | SourceKind::Audio => None,
+    }
+}
+
+/// Copies a file of an earlier render, so that each render can be purged by itself. `path` names the field that uses it.
+pub(super) async fn copy_own(
+    shared: &Shared,
+    owner: Option<AssetId>,
+    file: &OwnFile,
+    limit: Option<SizeLimit>,
+    path: &str,
+    progress: &AtomicU64,
+) -> Result<ObjectRef, Failure> {
+    let gone = || {
+        let message = format!(
+            "the file of {} was purged or has expired; render it again",
+            file.render
+        );
+        failure::permanent("source_not_found", message, Some(path))
+    };
+    let original = file.object.as_ref().ok_or_else(gone)?;
+    let copy = shared
+        .fetcher
+        .copy_of(owner, original, limit, goes_on(progress))
+        .await;
+    copy.map_err(|error| failure::of_fetch(&error, path))?
+        .ok_or_else(gone)
+}
+
 /// Fetches a source that an element names, for `workspace`: only its `spans`, if that saves much.
 pub(super) async fn fetch_one(
     shared: &Shared,
@@ -200,12 +243,7 @@ pub(super) async fn fetch_one(
     progress: &Arc<AtomicU64>,
 ) -> Result<Fetched, FetchFailure> {
     let fetcher = &shared.fetcher;
-    let limit = match used.kind {
-        SourceKind::Captions => Some(SizeLimit::CAPTIONS),
-        SourceKind::Table => Some(SizeLimit::LUT),
-        SourceKind::Font => Some(SizeLimit::FONT),
-        SourceKind::Video | SourceKind::Image | SourceKind::Audio => None,
-    };
+    let limit = size_limit(used.kind);
     let download = async {
         if limit.is_some() {
             let fetched = fetcher.fetch_limited(workspace, &used.url, limit, scratch, progress);
