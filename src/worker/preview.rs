@@ -28,6 +28,7 @@ const QUALITY: u8 = 85;
 /// Width that a sheet of several frames is drawn in, in pixels, and the gap between them.
 const SHEET: u32 = 1920;
 const GAP: u32 = 8;
+const LABEL_MARGIN: u32 = 4;
 
 /// Draws the frames that are asked for.
 pub(super) fn preview(
@@ -142,7 +143,7 @@ pub(super) fn preview(
         frames: order.at.len(),
         as_jpeg: order.as_jpeg,
         with_checkerboard: order.with_checkerboard && container != Container::Jpg,
-        labels: order.is_spread.then_some(&text),
+        labels: (order.is_spread || order.with_checkerboard).then_some(&text),
     };
     for (output, (index, number)) in
         (0..).zip(numbers.into_iter().enumerate().skip(order.frames_done))
@@ -197,7 +198,7 @@ struct Image<'a> {
     frames: usize,
     as_jpeg: bool,
     with_checkerboard: bool,
-    /// Draws the time on each tile.
+    /// Draws the time below each tile.
     labels: Option<&'a TextEngine>,
 }
 
@@ -222,10 +223,15 @@ impl Image<'_> {
             image = on_checkerboard(&image);
         }
         if self.frames > 1 {
-            let (_, size) = grid(self.frames, (image.width, image.height));
+            let (_, mut size) = grid(self.frames, (image.width, image.height));
             let mut pixels = reduced(&image, size);
             if let Some(text) = self.labels {
-                label(text, &mut pixels, size, time);
+                let font_size = (size.0 / 24).clamp(12, 28);
+                let height = font_size + 2 * LABEL_MARGIN;
+                let mut bar = [0, 0, 0, u8::MAX].repeat((size.0 * height) as usize);
+                label(text, &mut bar, size.0, font_size, time);
+                pixels.extend(bar);
+                size.1 += height;
             }
             let tile = self.write(&format!("tile-{index}"), &pixels)?;
             if index + 1 < self.frames {
@@ -272,15 +278,15 @@ fn on_checkerboard(image: &Frame) -> Frame {
     rgba_frame(image.width, image.height, pixels)
 }
 
-/// Writes the time in the top left corner of a tile, white on black.
+/// Writes the time in the top left corner of `pixels`, white on black.
 fn label(
     text: &TextEngine,
     pixels: &mut [u8],
-    (width, height): (u32, u32),
+    width: u32,
+    size: u32,
     time: MediaTime,
 ) -> Option<()> {
-    const MARGIN: usize = 4;
-    let size = (width.max(height) / 20).max(12);
+    const MARGIN: usize = LABEL_MARGIN as usize;
     let request = format!(
         r#"{{"elements": [{{"type": "text", "text": "{:.2} s", "font_size": {size}, "duration": 1}}]}}"#,
         time.as_f64()
