@@ -33,6 +33,25 @@ pub(super) struct McpCall {
     flags: ApiFlags,
 }
 
+/// The names in a directory that are not hidden, sorted. Those of directories end with a slash.
+fn entries(directory: &Path) -> std::io::Result<Vec<String>> {
+    let name = |entry: std::fs::DirEntry| {
+        let name = entry
+            .file_name()
+            .into_string()
+            .ok()
+            .filter(|name| !name.starts_with('.'))?;
+        Some(if entry.file_type().ok()?.is_dir() {
+            name + "/"
+        } else {
+            name
+        })
+    };
+    let mut names = Vec::from_iter(directory.read_dir()?.flatten().filter_map(name));
+    names.sort();
+    Ok(names)
+}
+
 pub(super) fn run(call: &McpCall) -> anyhow::Result<ExitCode> {
     let root = with_home(&call.root)
         .canonicalize()
@@ -195,6 +214,17 @@ impl Backend for Local {
             })
     }
 
+    fn list(&self, path: &str) -> Option<Value> {
+        const MAX_ENTRIES: usize = 500;
+        let directory = self.resolve(&local_path(path)?).ok()?;
+        let mut names = entries(&directory).ok()?;
+        let omitted = names.len().saturating_sub(MAX_ENTRIES);
+        names.truncate(MAX_ENTRIES);
+        Some(
+            serde_json::json!({"directory": directory.to_string_lossy(), "entries": names, "omitted": omitted}),
+        )
+    }
+
     async fn upload(&self, url: &mut Value) -> anyhow::Result<()> {
         let text = url.as_str().unwrap_or_default();
         let Some(path) = self.changed_file(text).await?.or_else(|| local_path(text)) else {
@@ -209,13 +239,8 @@ impl Backend for Local {
                 .ancestors()
                 .find(|path| path.is_dir())
                 .unwrap_or(&self.root);
-            let entries = directory
-                .read_dir()?
-                .filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-            let names: Vec<_> = entries
-                .filter(|name| !name.starts_with('.'))
-                .take(50)
-                .collect();
+            let mut names = entries(directory)?;
+            names.truncate(50);
             bail!(
                 "`{}` is not a file; `{}` has: {}",
                 path.display(),

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use cluster::model::{JobId, Label, TaskId};
 use cluster::state::{Job, JobClass};
 use framelane_model::capability::REMOVE_BACKGROUND;
-use framelane_model::speech::{SPEAK, Transcript};
+use framelane_model::speech::{SPEAK, TimedWord, Transcript};
 
 use crate::body::{DownloadBody, RenderBody, RenderListBody};
 use crate::composition::{
@@ -342,6 +342,20 @@ pub(crate) async fn purge(
     renders::purge_job(&edge, &job).await
 }
 
+/// A line with the start, the end and the text of each word.
+fn word_lines(transcript: &Transcript) -> String {
+    let seconds = |millis: i64| format!("{}.{:03}", millis / 1000, millis % 1000);
+    let line = |word: &TimedWord| {
+        format!(
+            "{} {} {}\n",
+            seconds(word.start),
+            seconds(word.end),
+            word.text
+        )
+    };
+    transcript.words.iter().map(line).collect()
+}
+
 /// Download a task's result.
 ///
 /// The output, which is the JSON of a transcription, the WAV file of speech or the cutout, is a redirect to a signed URL. The
@@ -349,13 +363,13 @@ pub(crate) async fn purge(
 #[utoipa::path(get, path = "/v1/tasks/{id}/download", tag = "tasks", operation_id = "download_task",
     params(
         ("id" = String, Path, description = "Task ID"),
-        ("format" = Option<String>, Query, pattern = "^(json|srt|vtt)$", description = "The words as `json`, `srt`, or `vtt` with word times; default: the output"),
+        ("format" = Option<String>, Query, pattern = "^(json|srt|vtt|words)$", description = "The words as `json`, `srt`, `vtt` with word times, or `words`: a line for each, after its start and end in seconds; default: the output"),
         ("redirect" = Option<bool>, Query, description = "`false` returns the URL of the output instead of redirecting"),
     ),
     responses(
         (status = 302, description = "Redirect to the output", headers(("Location" = String))),
         (status = 200, description = "The words, or with `redirect=false` the signed URL",
-            content((DownloadBody = "application/json"), (Object = "application/vnd.framelane.transcript+json"), (String = "application/x-subrip"), (String = "text/vtt"))),
+            content((DownloadBody = "application/json"), (Object = "application/vnd.framelane.transcript+json"), (String = "application/x-subrip"), (String = "text/vtt"), (String = "text/plain"))),
         (status = 409, body = ErrorBody, description = "`invalid_state`: not completed"),
         errors::BadQuery, errors::NotFound, errors::Expired, errors::StoreFailed,
     ))]
@@ -368,7 +382,10 @@ pub(crate) async fn download(
         Some(REMOVE_BACKGROUND) => params.only(&["redirect"])?,
         _ => params.only(&["format", "redirect"])?,
     };
-    let format = params.choice("format", &["json", "srt", "vtt"].map(|name| (name, name)))?;
+    let format = params.choice(
+        "format",
+        &["json", "srt", "vtt", "words"].map(|name| (name, name)),
+    )?;
     let converted =
         format.filter(|format| *format != "json" || job.kind.task_type() == Some(SPEAK));
     let redirect = renders::download_job(&edge, &job, &params).await?;
@@ -383,6 +400,7 @@ pub(crate) async fn download(
         Ok(match extension {
             "json" => bytes,
             "srt" => transcript.to_srt().into(),
+            "words" => word_lines(&transcript).into(),
             _ => transcript.to_vtt().into(),
         })
     };
@@ -390,6 +408,7 @@ pub(crate) async fn download(
     let content_type = match extension {
         "json" => "application/vnd.framelane.transcript+json",
         "srt" => "application/x-subrip; charset=utf-8",
+        "words" => "text/plain; charset=utf-8",
         _ => "text/vtt; charset=utf-8",
     };
     let disposition = format!("attachment; filename=\"{}.{extension}\"", TaskId(job.id.0));

@@ -70,7 +70,7 @@ pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result
             }
             (None, _)
             | (Some(Value::String(_)), "string")
-            | (Some(Value::Number(_)), "integer")
+            | (Some(Value::Number(_)), "integer" | "number")
             | (Some(Value::Bool(_)), "boolean")
             | (Some(Value::Array(_)), "array")
             | (Some(Value::Object(_)), "object") => {}

@@ -64,6 +64,11 @@ pub trait Backend: Send + Sync + 'static {
         tool
     }
 
+    /// The entries of the local directory `path`. `None`: it is no such directory.
+    fn list(&self, _path: &str) -> Option<Value> {
+        None
+    }
+
     /// If `url` is a path, or an upload of a file that has changed since, uploads the file and replaces it with the upload's URL.
     fn upload(&self, _url: &mut Value) -> impl Future<Output = anyhow::Result<()>> + Send {
         async { Ok(()) }

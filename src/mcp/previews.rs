@@ -1,5 +1,8 @@
 //! Previews as images that a model accepts.
 
+use std::ops::Range;
+
+use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use image::codecs::jpeg::JpegEncoder;
@@ -56,11 +59,29 @@ pub(crate) async fn project(
     Ok([text(result), vec![image(preview).await?]].concat())
 }
 
+/// The middles of `count` equal parts of `range`. A PNG, which keeps the source's alpha, cannot have a `window`.
+fn times_in(range: Range<f64>, count: u64) -> anyhow::Result<Vec<f64>> {
+    let Range { start, end } = range;
+    anyhow::ensure!(
+        (0.0..end).contains(&start),
+        "`from` must be at least 0, and before `to` and the end of the source: it is {start}, and that is {end}"
+    );
+    let count = u8::try_from(count)
+        .ok()
+        .filter(|count| (2..=36).contains(count));
+    let count = count.context("`frames` must be between 2 and 36")?;
+    let step = (end - start) / f64::from(count);
+    Ok(Vec::from_iter(
+        (0..count).map(|part| start + step * (f64::from(part) + 0.5)),
+    ))
+}
+
 pub(crate) async fn asset(
     api: &impl Backend,
     mut arguments: Value,
 ) -> anyhow::Result<Vec<ContentBlock>> {
     let wants_image = take(&mut arguments, "image") != false;
+    let [from, to, frames] = ["from", "to", "frames"].map(|name| take(&mut arguments, name));
     let probe = post_when_ready(api, "/v1/probe?wait=25", &arguments).await?;
     anyhow::ensure!(
         probe["error"].is_null(),
@@ -102,8 +123,16 @@ pub(crate) async fn asset(
         } else {
             json!({"type": "video", "source_url": url, "fit": "fill"})
         };
-        let body = json!({"width": side(width), "height": side(height), "output_format": "png", "background_color": "transparent",
+        let mut body = json!({"width": side(width), "height": side(height), "output_format": "png", "background_color": "transparent",
             "elements": [element], "contact_sheet": !is_still});
+        if !is_still && from.is_null() && to.is_null() {
+            body["max_cells"] = frames;
+        } else if !is_still {
+            let duration = report["duration"].as_f64().unwrap_or(0.0);
+            let range = from.as_f64().unwrap_or(0.0)..to.as_f64().unwrap_or(duration).min(duration);
+            body["contact_sheet"] = Value::Null;
+            body["at"] = times_in(range, frames.as_u64().unwrap_or(9))?.into();
+        }
         content.push(image(post_when_ready(api, "/v1/preview", &body).await?).await?);
     }
     Ok(content)

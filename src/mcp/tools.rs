@@ -36,6 +36,11 @@ pub(crate) async fn run<B: Backend>(
             "renders"
         }
     );
+    if tool == "get_asset_preview"
+        && let Some(listing) = api.list(arguments["source_url"].as_str().unwrap_or_default())
+    {
+        return Ok(text(listing));
+    }
     if B::HAS_FILES && matches!(tool, "preview_project" | "render_project") {
         refresh(api, &project, &mut arguments).await?;
     }
@@ -218,6 +223,7 @@ async fn transcribe(api: &impl Backend, mut arguments: Value) -> anyhow::Result<
         take(&mut arguments, "task_id"),
         take(&mut arguments, "offset"),
     );
+    let wants_words = take(&mut arguments, "words") == true;
     if id.is_null() {
         id = post(api, "/v1/tasks/transcribe", &arguments).await?["id"].take();
     }
@@ -229,18 +235,20 @@ async fn transcribe(api: &impl Backend, mut arguments: Value) -> anyhow::Result<
     let mut result = pick(&task, &STATE);
     ensure!(task["status"] != "failed", ApiError(result));
     if task["status"] == "completed" {
-        let srt = get(
-            api,
-            &format!("/v1/tasks/{}/download?format=srt", escaped(&id)),
-        )
-        .await?;
-        let srt = srt.as_str().unwrap_or_default();
-        let start = srt.floor_char_boundary(usize::try_from(offset.as_u64().unwrap_or(0))?);
-        let rest = &srt[start..];
+        let (name, separator) = if wants_words {
+            ("words", "\n")
+        } else {
+            ("srt", "\n\n")
+        };
+        let download = format!("/v1/tasks/{}/download?format={name}", escaped(&id));
+        let all = get(api, &download).await?;
+        let all = all.as_str().unwrap_or_default();
+        let start = all.floor_char_boundary(usize::try_from(offset.as_u64().unwrap_or(0))?);
+        let rest = &all[start..];
         let page = rest[..rest.floor_char_boundary(PAGE)]
-            .rfind("\n\n")
-            .map_or(rest, |end| &rest[..end + 2]);
-        result["srt"] = page.into();
+            .rfind(separator)
+            .map_or(rest, |end| &rest[..end + separator.len()]);
+        result[name] = page.into();
         if page.len() < rest.len() {
             result["next_offset"] = (start + page.len()).into();
         }

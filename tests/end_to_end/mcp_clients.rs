@@ -97,6 +97,25 @@ async fn stdio_shows_a_transparent_gif_at_home_and_cleans_up_on_sigterm() -> Res
     )
     .await?;
     assert_eq!(brief["content"], json!([result["content"][0]]));
+    let arguments = json!({"source_url": "~/a.gif", "from": 0.4, "to": 0.8, "frames": 2});
+    let range = call(
+        "tools/call",
+        json!({"name": "get_asset_preview", "arguments": arguments}),
+    )
+    .await?;
+    let jpeg = range["content"][1]["data"]
+        .as_str()
+        .context(range.to_string())?;
+    let sheet = image::load_from_memory(&base64::engine::general_purpose::STANDARD.decode(jpeg)?)?;
+    // Two frames of 256 pixels, above their labels.
+    assert_eq!((sheet.width(), sheet.height()), (520, 276));
+    let listing = call(
+        "tools/call",
+        json!({"name": "get_asset_preview", "arguments": {"source_url": "."}}),
+    )
+    .await?;
+    assert_eq!(listing["isError"], false, "{listing}");
+    assert!(listing["content"][0]["text"].to_string().contains("a.gif"));
 
     assert_ne!(temporary.path().read_dir()?.count(), 0);
     Command::new("sh")

@@ -106,6 +106,21 @@ async fn a_transcript_is_accurate_reused_and_purged() -> Result<()> {
         .bytes(&format!("{}{path}/download?format=vtt", api.edge()))
         .await?;
     assert!(vtt.starts_with(b"WEBVTT\n\n00:00:0"));
+    let call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {
+        "name": "transcribe", "arguments": {"task_id": task["id"], "words": true}}});
+    let accept = [("accept", "application/json, text/event-stream")];
+    let timed = api
+        .request("POST", "/mcp", &accept, Some(call.to_string()))
+        .await?;
+    let word = &transcript["words"][0];
+    let seconds = |field: &str| word[field].as_f64().unwrap() / 1000.0;
+    let line = format!(
+        "{:.3} {:.3} {}",
+        seconds("start"),
+        seconds("end"),
+        word["text"].as_str().unwrap()
+    );
+    assert!(timed.body.to_string().contains(&line), "{}", timed.body);
     assert_eq!(api.get(&format!("{path}/download")).await?.status, 302);
     let usage = api.get("/v1/workspace/usage").await?.body;
     assert_eq!(usage["task_count"], 1);
