@@ -415,7 +415,7 @@ async fn errors_and_fuel_of_expressions_name_their_row() {
 }
 
 #[tokio::test]
-async fn one_warning_names_all_dropped_data() {
+async fn dropped_data_and_each_other_currency_have_a_warning() {
     let world = World::new();
     let number = json!({"type": "number"});
     let template = json!({"variables": {"now": number, "was": number, "stars": {"type": "number", "default": 0}},
@@ -428,15 +428,9 @@ async fn one_warning_names_all_dropped_data() {
         r#"{"now": "€1", "was": "€2", "Rating": 2}"#,
     ] {
         let response = post_csv(&world, &query, rows.to_owned()).await;
-        for part in [
-            "Rating",
-            "stars",
-            ".now (first in row",
-            ".was (first in row",
-            "another currency",
-        ] {
+        for part in ["Rating", "stars", ".now", ".was", "another currency"] {
             assert_has(&response, 202, part);
         }
-        assert_eq!(response.json()["warnings"].as_array().unwrap().len(), 1);
+        assert_eq!(response.json()["warnings"].as_array().unwrap().len(), 3);
     }
 }

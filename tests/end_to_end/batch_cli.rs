@@ -242,9 +242,10 @@ async fn warnings_about_rows_are_printed_once() -> Result<()> {
         let printed = directory
             .stderr("batch template.json rows.txt --dry-run")
             .await?;
-        for part in ["formula", "[unused_data]", "Rating", "another currency"] {
+        for part in ["formula", "Rating", "another currency"] {
             assert_eq!(printed.matches(part).count(), 1, "{part}: {printed}");
         }
+        assert_eq!(printed.matches("[unused_data]").count(), 2, "{printed}");
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use framelane_model::template::{merge_unused_data, row_index};
+use framelane_model::template::row_index;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
@@ -59,8 +59,6 @@ pub(super) async fn validate(api: &Api, input: &mut Input, call: &BatchCall) -> 
             all_warnings.push(Warning::new(text("path"), text("code"), text("message")));
         }
     }
-    let row_name = |index| input.table.row_name(index);
-    merge_unused_data(&mut all_warnings, row_name, &BTreeMap::new());
     all_warnings.extend(input.invalid.warning(input.outputs.len()));
     print_warnings(&all_warnings);
     for violation in input.invalid.first_violations().iter().take(MAX_PRINTED) {

@@ -34,7 +34,7 @@ use crate::projects::{LEVEL, encode, named_assets};
 use crate::store::{digest, keys};
 use crate::template::{
     BatchJson, Document, Fields, Packed, Reading, RowOptions, RowSource, Table, Triage, Values,
-    merge_unused_data, number_duplicates,
+    number_duplicates,
 };
 
 /// Below this level, the leader may ignore the stored file names.
@@ -385,11 +385,6 @@ pub(crate) async fn create(
     let mut assets = totals.assets;
     warnings.extend(invalid.warning(rows).filter(|_| refusal.is_none()));
     warnings.extend(totals.warnings);
-    merge_unused_data(
-        &mut warnings,
-        |index| draft.row_name(index),
-        &totals.unused_data_rows,
-    );
     let quota = exceeded_quota(&edge, &workspace, totals.seconds, totals.cost.total).await?;
     if is_dry {
         let other_rows = &totals.other_rows;

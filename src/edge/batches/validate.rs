@@ -11,7 +11,7 @@ use super::draft::{Draft, MAX_BYTES};
 use super::other_rows::OtherRows;
 use crate::admin::violation;
 use crate::composition::{
-    Composition, Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
+    Composition, Validated, Violation, ViolationCode, Warning, validate_request,
 };
 use crate::context::Edge;
 use crate::error::ApiError;
@@ -34,8 +34,6 @@ pub(super) struct Totals {
     pub(super) triage: Triage,
     /// Each warning once, with the first row that has it.
     pub(super) warnings: Vec<Warning>,
-    /// The index of that row for each `unused_data` warning, by its path.
-    pub(super) unused_data_rows: BTreeMap<String, usize>,
     pub(super) other_rows: OtherRows,
     pub(super) assets: BTreeSet<AssetId>,
     /// Seconds of output, as far as the requests, uploads and imports determine them.
@@ -172,9 +170,6 @@ impl Totals {
                     .iter()
                     .all(|known| (&known.code, &known.path) != (&warning.code, &warning.path))
             {
-                if warning.code == WarningCode::UnusedData.as_str() {
-                    self.unused_data_rows.insert(warning.path.clone(), index);
-                }
                 warning
                     .message
                     .insert_str(0, &super::row_prefix(&row.name(index)));

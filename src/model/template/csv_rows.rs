@@ -202,7 +202,7 @@ impl TableReader<'_> {
                 .map(|column| &mut column.marks)
                 .chain(formulas.marks()),
         );
-        let mut warnings = Vec::from_iter(formulas.warnings());
+        let mut warnings = self.formula_warnings(&formulas);
         let mut orders = FileOrders::default();
         match layout {
             Layout::List { fields, .. } => {

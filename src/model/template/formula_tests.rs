@@ -116,7 +116,7 @@ fn an_unreadable_cell_makes_its_row_invalid_and_never_excludes_it() {
         "row 3: where: {{ a > 5 }}: \"many\" is not a number",
         "spreadsheet formula",
         "more cells",
-        "is null",
+        "the column \"a\" is empty",
     ];
     assert_eq!(found.len(), reasons.len());
     for (index, reason) in reasons.into_iter().enumerate() {

@@ -1,6 +1,6 @@
 //! `where`, and the values of `columns` that have placeholders. They are compiled once, and run for each input row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -9,13 +9,15 @@ use serde_json::Value;
 
 use super::budget::Budget;
 use super::expression::{
-    Calendar, Context, Expression, InputRow, Notation, Purpose, RowScope, RowValues, printed,
-    to_json,
+    Calendar, Context, Expression, InputRow, NULL_OPERAND, Notation, Purpose, RowScope, RowValues,
+    headers_named, printed, to_json,
 };
 use super::fields::violation;
+use super::formula_lints::{Currencies, Literals};
 use super::marks::Marks;
 use super::numbers::NumberReader;
 use super::placeholders::{Part, parts, unbraced};
+use super::unused::OTHER_CURRENCY;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode};
 
 pub(super) const WHERE: &str = "where";
@@ -23,6 +25,7 @@ pub(super) const MAX_PLACEHOLDERS: usize = 500;
 /// For all formulas of a table. Each name in them is searched among all columns.
 const MAX_BYTES: usize = 16 << 10;
 const GAP: &str = "an empty cell leaves a gap in the text; write a part like {{ beds ~ ' beds' if beds }}, or exclude such rows with where";
+const NEAR_MISS: &str = "a cell differs from a text in where only in spaces or letter case, and counts as unequal; write a test like status|trim|lower == 'active'";
 const DOUBTFUL_NUMBER: &str = "a number such as 1,299 or 1.299 is ambiguous, and is read by the file's delimiter or the template's locale";
 const DOUBTFUL_DATE: &str = "dates or durations are ordered as text, or a time zone's name is doubtful; compare with an ISO date such as '2026-03-05', or with seconds";
 
@@ -55,6 +58,8 @@ struct Formula {
     /// The value that fails with it, such as `values.price`.
     target: String,
     pieces: Vec<Piece>,
+    /// Those that it reads.
+    columns: Vec<usize>,
 }
 
 /// What becomes of an input row.
@@ -70,6 +75,9 @@ pub(super) struct Formulas {
     condition: Option<Formula>,
     /// By their index among the mapped headers.
     columns: BTreeMap<usize, Formula>,
+    /// By the same index.
+    currencies: BTreeMap<usize, Currencies>,
+    literals: Literals,
     placeholders: usize,
     bytes: usize,
     delimiter: u8,
@@ -87,6 +95,8 @@ impl Formulas {
             scope,
             condition: None,
             columns: BTreeMap::new(),
+            currencies: BTreeMap::new(),
+            literals: Literals::default(),
             placeholders: 0,
             bytes: 0,
             delimiter,
@@ -106,11 +116,8 @@ impl Formulas {
 
     pub(super) fn set_condition(&mut self, text: &str) -> Result<(), Violation> {
         let pieces = vec![self.compile(unbraced(text), text, WHERE, Purpose::Condition)?];
-        self.condition = Some(Formula {
-            path: WHERE.to_owned(),
-            target: WHERE.to_owned(),
-            pieces,
-        });
+        self.condition = Some(self.formula(WHERE, WHERE, pieces));
+        self.literals = Literals::of(unbraced(text), &self.scope);
         Ok(())
     }
 
@@ -138,15 +145,24 @@ impl Formulas {
                 }
             });
         }
-        self.columns.insert(
-            index,
-            Formula {
-                path: path.to_owned(),
-                target: target.to_owned(),
-                pieces,
-            },
-        );
+        self.columns
+            .insert(index, self.formula(path, target, pieces));
+        self.currencies.insert(index, Currencies::of(text));
         Ok(())
+    }
+
+    fn formula(&self, path: &str, target: &str, pieces: Vec<Piece>) -> Formula {
+        let headers = pieces.iter().flat_map(|piece| match piece {
+            Piece::Placeholder(source, _) => headers_named(source),
+            Piece::Literal(_) => Vec::new(),
+        });
+        let columns = BTreeSet::from_iter(headers.filter_map(|header| self.scope.find(&header)));
+        Formula {
+            path: path.to_owned(),
+            target: target.to_owned(),
+            columns: columns.intersection(&self.scope.read).copied().collect(),
+            pieces,
+        }
     }
 
     /// `source` is a slice of `text`.
@@ -226,6 +242,18 @@ impl Formulas {
             );
             // Its own message quotes cells, and those of an excluded row must not be stored.
             lints.extend(self.calendar.lint.take().map(|_| DOUBTFUL_DATE));
+            if formula.path == WHERE && self.literals.is_near_miss(row) {
+                lints.push(NEAR_MISS);
+            }
+            if let Some(currencies) = index.and_then(|index| self.currencies.get_mut(&index)) {
+                let numbers = formula
+                    .columns
+                    .iter()
+                    .filter(|column| self.scope.read_as_numbers.contains(column));
+                for amount in numbers.filter_map(|column| row.text(*column)) {
+                    currencies.observe(amount, &row_name);
+                }
+            }
             for lint in lints {
                 let (_, count) = self
                     .lints
@@ -234,7 +262,20 @@ impl Formulas {
                 *count += 1;
             }
             match (result, index) {
-                (Err(error), _) => return Ok(Verdict::Invalid(error)),
+                (Err(mut error), _) => {
+                    let empty = formula
+                        .columns
+                        .iter()
+                        .filter(|column| values.is_empty(**column));
+                    let names = Vec::from_iter(
+                        empty.map(|column| format!("\"{:.64}\"", self.scope.header(*column))),
+                    );
+                    if !names.is_empty() {
+                        let cause = format!("the column {} is empty", names.join(" or "));
+                        error.message = error.message.replacen(NULL_OPERAND, &cause, 1);
+                    }
+                    return Ok(Verdict::Invalid(error));
+                }
                 (Ok(value), Some(index)) => results.push((index, value)),
                 (Ok(Value::Bool(true)), None) => {}
                 (Ok(_), None) => return Ok(Verdict::Excluded),
@@ -243,14 +284,29 @@ impl Formulas {
         Ok(Verdict::Selected(results))
     }
 
-    pub(super) fn warnings(&self) -> impl Iterator<Item = Warning> {
-        self.lints.iter().map(|((path, lint), (first, count))| {
+    /// `has_column` tells whether the rows fill a variable.
+    pub(super) fn warnings(
+        &self,
+        reader: &NumberReader<'_>,
+        has_column: impl Fn(&str) -> bool,
+    ) -> Vec<Warning> {
+        let currencies = self.currencies.iter().filter_map(|(index, currencies)| {
+            let Formula { path, target, .. } = &self.columns[index];
+            let row = currencies.mismatch(target, reader, &has_column)?;
+            Some(Warning::of(
+                path,
+                WarningCode::UnusedData,
+                format!("{row}: {OTHER_CURRENCY}"),
+            ))
+        });
+        let lints = self.lints.iter().map(|((path, lint), (first, count))| {
             let message = match count - 1 {
                 0 => format!("{first}: {lint}"),
                 others => format!("{first} and {others} more: {lint}"),
             };
             Warning::of(path, WarningCode::SuspiciousValue, message)
-        })
+        });
+        lints.chain(currencies).collect()
     }
 }
 

@@ -176,7 +176,7 @@ impl TableReader<'_> {
             findings.origins.push(index);
             rows.push(&row);
         }
-        findings.warnings.extend(formulas.warnings());
+        findings.warnings.extend(self.formula_warnings(&formulas));
         Ok(rows)
     }
 

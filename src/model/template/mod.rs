@@ -21,6 +21,7 @@ mod fields;
 mod file_names;
 mod file_order;
 mod format;
+mod formula_lints;
 #[cfg(test)]
 mod formula_tests;
 mod formulas;
@@ -53,6 +54,8 @@ mod scope;
 #[cfg(test)]
 mod scope_tests;
 mod series;
+#[cfg(test)]
+mod shape_tests;
 mod shared_values;
 mod slips;
 mod table;
@@ -94,7 +97,7 @@ pub use table::{Row, Table, manifest_line};
 #[doc(hidden)]
 pub use triage::{Refusal, Triage};
 #[doc(hidden)]
-pub use unused::{merge_unused_data, row_index};
+pub use unused::row_index;
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;

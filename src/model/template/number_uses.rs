@@ -22,9 +22,12 @@ pub(super) enum Unit {
     CurrencyField(String),
 }
 
-/// By the paths of values, without list indices.
+/// By the paths of values, without list indices. Then the literal currencies of all expressions.
 #[derive(Debug, Default)]
-pub(super) struct NumberUses(pub(super) BTreeMap<String, BTreeSet<Unit>>);
+pub(super) struct NumberUses(
+    pub(super) BTreeMap<String, BTreeSet<Unit>>,
+    BTreeSet<String>,
+);
 
 /// The names of `let` and `repeat` in scope, innermost last.
 #[derive(Default)]
@@ -67,6 +70,13 @@ impl NumberUses {
         let mut uses = Self::default();
         uses.visit(template, &mut Aliases::default());
         uses
+    }
+
+    /// The codes and symbols in which a text with placeholders shows any number.
+    pub(super) fn literal_currencies(text: &str) -> BTreeSet<String> {
+        let mut uses = Self::default();
+        uses.visit_text(text, &Aliases::default());
+        uses.1
     }
 
     fn visit(&mut self, value: &Value, aliases: &mut Aliases) {
@@ -137,6 +147,11 @@ impl NumberUses {
 
     /// The result of `expr` is shown in `unit`.
     fn visit_expr(&mut self, expr: &Expr<'_>, unit: Option<&Unit>, aliases: &Aliases) {
+        if let Some(Unit::Currency(currency)) = unit
+            && self.1.len() < MAX_UNITS
+        {
+            self.1.insert(currency.clone());
+        }
         match expr {
             Expr::Var(variable) => self.add(format!("values.{}", variable.id), unit),
             Expr::GetAttr(field) => {

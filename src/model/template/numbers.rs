@@ -157,6 +157,18 @@ impl NumberReader<'_> {
         lint
     }
 
+    /// Whether the value at `path` is shown in another currency than `written`. One that `has_column` varies, and is unknown.
+    pub(super) fn shows_other_currency(
+        &self,
+        written: &str,
+        path: &str,
+        has_column: impl Fn(&str) -> bool,
+    ) -> bool {
+        let mut shown = self.uses().0.get(&unindexed(path)).into_iter().flatten();
+        !shown.any(|unit| matches!(unit, Unit::CurrencyVariable(name) if has_column(name)))
+            && self.unit_lint(written, path, |_| None) == Some(Lint::OtherCurrency)
+    }
+
     /// Replacements for the values in `given` that only the locale makes numbers. Also warns about the other strings.
     pub(super) fn localized(
         &self,

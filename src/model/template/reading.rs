@@ -13,7 +13,7 @@ use super::groups::MAX_GROUPED_ROWS;
 use super::json_rows::json_lines;
 use super::numbers::NumberReader;
 use super::{InvalidRows, Packed, ParsedRows, Row, RowOptions, Template, Values};
-use crate::composition::{Violation, ViolationCode};
+use crate::composition::{Violation, ViolationCode, Warning};
 
 /// The rows of a batch, as they were sent.
 #[derive(Debug, Clone, Copy)]
@@ -68,6 +68,17 @@ impl TableReader<'_> {
         )
     }
 
+    /// The warnings of `formulas` that have run over all rows.
+    pub(super) fn formula_warnings(self, formulas: &Formulas) -> Vec<Warning> {
+        let reader = NumberReader {
+            template: self.template,
+            given: &[self.shared, &self.template.values],
+        };
+        formulas.warnings(&reader, |name| {
+            formulas.scope.find(name).is_some() || self.options.columns.contains_key(name)
+        })
+    }
+
     /// A list may be empty, but a batch may not.
     pub(super) fn check_selection(
         self,
@@ -78,7 +89,7 @@ impl TableReader<'_> {
             return Ok(());
         }
         let message = format!(
-            "it selects none of the {excluded} rows; text is compared exactly, also in its case"
+            "it selects none of the {excluded} rows; text is compared exactly, also in its case and spaces"
         );
         Err(vec![violation(WHERE, ViolationCode::Range, message)])
     }

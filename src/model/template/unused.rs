@@ -266,39 +266,6 @@ impl<'a> Unused<'a> {
     }
 }
 
-/// Replaces a batch's warnings about unused data with one. Those at `rows` are about columns, and all others about a
-/// currency. `first_rows` has the index of the first row with such a warning, by a path like `values.price`.
-pub fn merge_unused_data(
-    warnings: &mut Vec<Warning>,
-    row_name: impl Fn(usize) -> String,
-    first_rows: &BTreeMap<String, usize>,
-) {
-    let code = WarningCode::UnusedData.as_str();
-    if warnings.iter().filter(|one| one.code == code).count() < 2 {
-        return;
-    }
-    let mut findings = Vec::new();
-    let mut amounts = BTreeSet::new();
-    for warning in warnings.extract_if(.., |one| one.code == code) {
-        let path = warning.path;
-        if path == "rows" {
-            findings.push(warning.message);
-        } else if let Some(index) = row_index(&path).or_else(|| first_rows.get(&path).copied()) {
-            amounts.insert(format!("{path} (first in {})", row_name(index)));
-        } else {
-            findings.push(format!("in {path}, {}", warning.message));
-        }
-    }
-    if !amounts.is_empty() {
-        findings.push(format!("in {}: {OTHER_CURRENCY}", listed(&amounts)));
-    }
-    warnings.push(Warning::of(
-        "rows",
-        WarningCode::UnusedData,
-        findings.join("; also, "),
-    ));
-}
-
 /// The index in a path like `rows[11].price`.
 #[doc(hidden)]
 pub fn row_index(path: &str) -> Option<usize> {
@@ -367,31 +334,4 @@ fn is_location(cell: &str) -> bool {
                 .split(' ')
                 .any(|known| known.eq_ignore_ascii_case(extension))
         })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::template::{Row, Table};
-
-    #[test]
-    fn merging_does_not_depend_on_the_wording() {
-        let csv_row = Row {
-            csv: Some((7, Vec::new())),
-            ..Row::default()
-        };
-        let table = Table {
-            columns: Vec::new(),
-            rows: vec![csv_row, Row::default()],
-        };
-        let first_rows = BTreeMap::from([("values.was".to_owned(), 1)]);
-        let paths = ["rows", "rows[0].now", "values.was", "values.tax"];
-        let mut warnings =
-            Vec::from(paths.map(|path| Warning::of(path, WarningCode::UnusedData, "text")));
-        merge_unused_data(&mut warnings, |index| table.row_name(index), &first_rows);
-        let message = format!(
-            "text; also, in values.tax, text; also, in rows[0].now (first in row 7), values.was (first in rows[1]): {OTHER_CURRENCY}"
-        );
-        assert_eq!(warnings, [Warning::new("rows", "unused_data", message)]);
-    }
 }

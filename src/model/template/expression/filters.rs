@@ -25,6 +25,8 @@ pub(super) const RANGE: &str = "range";
 pub(super) const ROUNDED: &str = "rounded";
 pub(super) const STRING: &str = "string";
 
+/// The start of an error, which a table replaces with the empty column.
+pub(in crate::template) const NULL_OPERAND: &str = "an operand is null";
 pub(super) const PLURAL_FORMS: [&str; 6] = ["one", "other", "zero", "two", "few", "many"];
 const MAX_DECIMALS: i16 = 20;
 /// The cost of loading a locale's data.
@@ -110,9 +112,9 @@ pub(super) fn charge_bytes(state: &State<'_, '_>, bytes: usize) -> Outcome<()> {
 
 fn present(value: &Value) -> Outcome<&Value> {
     if value.is_undefined() {
-        return Err(invalid(
-            "an operand is null; test it first, or use `default`",
-        ));
+        return Err(invalid(format!(
+            "{NULL_OPERAND}; test it first, or use `default`"
+        )));
     }
     Ok(value)
 }

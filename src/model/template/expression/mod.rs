@@ -36,9 +36,9 @@ pub(super) use context::{Context, deferred_error, to_json};
 pub(super) use dates::{
     ORDER_REMEDY, Order, disambiguated, parse_order, possible_orders, settled_order,
 };
-pub(super) use filters::printed;
+pub(super) use filters::{NULL_OPERAND, printed};
 pub use literals::{Choices, chosen_literals};
-pub(super) use names::{headers_named, names_read};
+pub(super) use names::{compared_literals, headers_named, names_read};
 pub(super) use records::{Item, Items};
 pub(super) use row_scope::RowScope;
 pub(super) use row_values::{InputRow, Notation, RowValues};

@@ -1,6 +1,6 @@
 //! The names that an expression reads, before their types are known.
 
-use minijinja::machinery::ast::{CallArg, Expr};
+use minijinja::machinery::ast::{BinOpKind, CallArg, Expr};
 
 use super::check::string_literal;
 use super::parse;
@@ -29,6 +29,36 @@ pub(in crate::template) fn headers_named(source: &str) -> Vec<String> {
         }
     });
     headers
+}
+
+/// Each string literal that is compared for equality with a bare column, after that column's header.
+pub(in crate::template) fn compared_literals(source: &str) -> Vec<(String, String)> {
+    let header = |expr: &Expr<'_>| match expr {
+        Expr::GetItem(access) => string_literal(&access.subscript_expr).map(str::to_owned),
+        _ => dotted_name(expr).map(|name| name.trim_start_matches("row.").to_owned()),
+    };
+    let mut pairs = Vec::new();
+    walk(source, |expr| {
+        let sides = match expr {
+            Expr::BinOp(test)
+                if matches!(test.op, BinOpKind::Eq | BinOpKind::Ne | BinOpKind::In) =>
+            {
+                [&test.left, &test.right]
+            }
+            Expr::Compare(chain) if chain.ops.len() == 1 => [&chain.expr, &chain.ops[0].expr],
+            _ => return,
+        };
+        for [column, other] in [sides, [sides[1], sides[0]]] {
+            let literals = match other {
+                Expr::List(list) => &list.items[..],
+                single => std::slice::from_ref(single),
+            };
+            let literals = literals.iter().filter_map(string_literal);
+            pairs
+                .extend(literals.filter_map(|literal| Some((header(column)?, literal.to_owned()))));
+        }
+    });
+    pairs
 }
 
 /// The text of a name such as `AAPL.Close`.

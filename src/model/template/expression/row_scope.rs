@@ -55,6 +55,10 @@ impl RowScope {
         exact.or_else(|| self.spellings.iter().position(|header| *header == spelling))
     }
 
+    pub(in crate::template) fn header(&self, column: usize) -> &str {
+        &self.headers[column]
+    }
+
     /// The column that `expr` names, if it is a name.
     fn column(&self, expr: &Expr<'_>) -> Option<Result<usize, Violation>> {
         let is_row = |owner: &Expr<'_>| matches!(owner, Expr::Var(name) if name.id == ROW);

@@ -80,6 +80,10 @@ impl RowValues {
         }
     }
 
+    pub(in crate::template) fn is_empty(&self, column: usize) -> bool {
+        self.cells.get(&column).is_none_or(Value::is_undefined)
+    }
+
     fn number(&self, text: &str, column: usize) -> Outcome {
         let Notation {
             columns,

@@ -1,0 +1,96 @@
+//! Data in the shapes that exports and APIs have.
+
+use serde_json::{Value, json};
+
+use super::{Reading, Row, RowOptions, RowSource, Template, Values};
+use crate::composition::{Dialect, Violation};
+
+fn shop() -> Template {
+    let optional = |kind| json!({"type": kind, "default": null});
+    let variables = json!({"name": optional("text"), "price": optional("number"), "label": optional("text"),
+        "brand_color": optional("color"), "logo": optional("url"),
+        "photos": {"type": "list", "default": [], "fields": {"url": {"type": "url"}, "caption": optional("text")}}});
+    let text = "{{name}} {{label}} {{ price|currency('USD') if price }}";
+    let request = json!({"variables": variables, "elements": [{"type": "text", "text": text, "duration": 1}]});
+    Template::new(request, Dialect::Native).unwrap()
+}
+
+/// `options` has the entries of `columns`, and may have the other options.
+fn read(rows: &str, options: &Value) -> Result<Reading<Vec<Row>>, Vec<Violation>> {
+    let mut options = RowOptions::new(None, serde_json::from_value(options.clone()).unwrap());
+    options.condition = options.columns.remove("where");
+    Reading::of(
+        RowSource::Text(rows.as_bytes(), None),
+        &shop(),
+        &Values::new(),
+        &options,
+    )
+}
+
+/// The code and message of each warning.
+fn warnings(rows: &str, options: &Value) -> String {
+    let found = read(rows, options).unwrap().parsed.warnings;
+    found
+        .iter()
+        .map(|one| format!("[{}] {}\n", one.code, one.message))
+        .collect::<Vec<_>>()
+        .concat()
+}
+
+#[test]
+fn a_computed_column_keeps_the_currency_check() {
+    for (cost, columns, warns) in [
+        (
+            "€1200",
+            json!({"label": "{{ cost|currency('USD', 0) }}"}),
+            true,
+        ),
+        ("€1200", json!({"label": "${{ row['cost'] * 2 }}"}), true),
+        ("€1200", json!({"price": "{{ cost * 0.9 }}"}), true),
+        (
+            "€1200",
+            json!({"label": "{{ cost|currency('EUR') }}"}),
+            false,
+        ),
+        ("€1200", json!({"label": "from {{ cost }}"}), false),
+        ("$1200", json!({"price": "{{ cost * 0.9 }}"}), false),
+        ("12%", json!({"price": "{{ cost * 0.9 }}"}), false),
+    ] {
+        for rows in [
+            format!("name,cost\nA,{cost}"),
+            json!({"name": "A", "cost": cost}).to_string(),
+        ] {
+            let found = warnings(&rows, &columns);
+            let has_own = found.starts_with("[unused_data]") && found.contains("another currency");
+            assert_eq!(has_own, warns, "{rows} {columns}: {found}");
+        }
+    }
+}
+
+#[test]
+fn where_reports_cells_that_differ_only_in_spaces_or_case() {
+    let rows = "name,status\nA,Active\nB,Active \nC,active\nD,Sold";
+    for (condition, expected) in [
+        ("status == 'Active'", "row 3 and 1 more: a cell differs"),
+        (
+            "'Active' != row['status']",
+            "row 3 and 1 more: a cell differs",
+        ),
+        ("status in ['Active', 'active']", "row 3: a cell differs"),
+        ("status|trim|lower == 'active'", ""),
+        ("status == 'Sold'", ""),
+    ] {
+        let found = warnings(rows, &json!({"where": condition}));
+        assert!(
+            found.contains(expected) && found.is_empty() == expected.is_empty(),
+            "{condition}: {found}"
+        );
+    }
+}
+
+#[test]
+fn a_null_operand_names_its_column() {
+    let reading = read("name,Net,Tax\nA,5,", &json!({"price": "{{ net + tax }}"}));
+    let message = &reading.and_then(Reading::all_valid).unwrap_err()[0].message;
+    assert!(message.contains("the column \"Tax\" is empty"), "{message}");
+}
