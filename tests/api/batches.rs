@@ -237,7 +237,7 @@ async fn one_bad_row_is_named_and_nothing_is_queued() {
         format!("Customers\n\nname,seconds\n{}", rows.join("\n")),
     )
     .await;
-    assert_has(&response, 422, "row 9879: must be at least 1");
+    assert_has(&response, 422, "file row 9879: must be at least 1");
     assert_eq!(
         response.json()["error"]["details"][0]["path"],
         "rows[9875].seconds"
@@ -397,12 +397,12 @@ async fn errors_and_fuel_of_expressions_name_their_row() {
         (
             "1\n0\n".to_owned(),
             422,
-            "row 3: elements[0].text: {{ 1 / n }}",
+            "file row 3: elements[0].text: {{ 1 / n }}",
         ),
         (
             "1\n".repeat(60),
             422,
-            "row 54: the expressions up to this row",
+            "file row 54: the expressions up to this row",
         ),
         ("1\n".repeat(52), 202, "batch_"),
     ] {

@@ -377,7 +377,7 @@ async fn a_message_names_the_other_row_as_the_spreadsheet_does() -> Result<()> {
         .stderr("batch template.json rows.csv --skip-invalid --dry-run")
         .await?;
     ensure!(
-        printed.contains("row 4: ") && printed.contains("is also that of row 3;"),
+        printed.contains("file row 4: ") && printed.contains("is also that of file row 3;"),
         "{printed}"
     );
     Ok(())

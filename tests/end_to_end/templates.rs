@@ -104,7 +104,7 @@ async fn the_cli_renders_a_batch_and_then_only_changed_rows() -> Result<()> {
         (
             "Ana,\nBo,../photo.jpg",
             false,
-            "row 3: failed to read `../photo.jpg`: it is outside",
+            "file row 3: failed to read `../photo.jpg`: it is outside",
         ),
         (&missing, false, "1 rendered, 0 already finished, 1 failed"),
         (

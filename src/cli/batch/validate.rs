@@ -100,7 +100,7 @@ fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
         result["path"] = renamed("path", position, &format!("rows[{index}]"));
         if let Some((number, _)) = &input.table.rows[index].csv {
             result["message"] = format!(
-                "row {number}: {}",
+                "file row {number}: {}",
                 result["message"].as_str().unwrap_or_default()
             )
             .into();

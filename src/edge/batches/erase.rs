@@ -116,9 +116,13 @@ pub(super) async fn remove_cells(
     let shared = Arc::clone(batch);
     let rewrite = move || without_rows(&input, &shared, &rows);
     let (input, row_names) = edge.reads.run(&batch.workspace, rewrite).await??;
-    for row_name in row_names {
+    // Version 0.1.4 and earlier stored `row 4` for `file row 4`.
+    let spellings = row_names
+        .iter()
+        .flat_map(|name| [name.as_str(), name.trim_start_matches("file ")]);
+    for row_name in spellings {
         // Only the warnings of an expansion quote values.
-        let start = super::row_prefix(&row_name);
+        let start = super::row_prefix(row_name);
         for warning in &mut details.warnings {
             if warning.message.starts_with(&start) {
                 warning.message = format!("{start}the message was erased with its row");

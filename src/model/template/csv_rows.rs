@@ -84,7 +84,11 @@ impl Layout<'_> {
                 let keys = records
                     .iter()
                     .map(|(_, cells)| cells.get(column).unwrap_or_default().to_owned());
-                number_groups(keys, |index| format!("row {}", records[index].0), invalid)
+                number_groups(
+                    keys,
+                    |index| format!("file row {}", records[index].0),
+                    invalid,
+                )
             }
         }
     }

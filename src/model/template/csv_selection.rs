@@ -98,9 +98,11 @@ impl Selector<'_> {
         } else if self.formulas.is_empty() {
             return Ok(Verdict::Selected(Vec::new()));
         } else {
-            return self
-                .formulas
-                .run(InputRow::Csv(cells), || format!("row {number}"), self.fuel);
+            return self.formulas.run(
+                InputRow::Csv(cells),
+                || format!("file row {number}"),
+                self.fuel,
+            );
         };
         Ok(Verdict::Invalid(violation(
             "values",

@@ -45,7 +45,7 @@ fn price_files_give_their_chart() {
         [{"csv": "Ticker,A,A\nPrice,Open,Close\nDate,,\n2024,1,2\n2025,1,3"}, ""],
         [{"csv": "Price,Close,Close,Low\nTicker,A,B,A\nDate,,,\n2024,1,2,1\n2025,1,3,1", "columns": {"price": "Close.B"}}, ""],
         [{"csv": "Time,Last\n2024,2\n2025,3\n\"Downloaded from example.com as of 01-02-2026\""},
-            "row 4: a footer of 1 row(s) is no item, and was skipped"],
+            "file row 4: a footer of 1 row(s) is no item, and was skipped"],
     ]);
     for case in cases.as_array().unwrap() {
         let texts = shown("market-update", &chart(&case[0]));

@@ -113,7 +113,7 @@ fn an_unreadable_cell_makes_its_row_invalid_and_never_excludes_it() {
     assert_eq!((reading.excluded, reading.parsed.rows.len()), (1, 5));
     let found = reading.invalid.first_violations();
     let reasons = [
-        "row 3: where: {{ a > 5 }}: \"many\" is not a number",
+        "file row 3: where: {{ a > 5 }}: \"many\" is not a number",
         "spreadsheet formula",
         "more cells",
         "the column \"a\" is empty",
@@ -168,7 +168,7 @@ fn a_fault_of_the_options_or_the_file_is_one_error() {
 #[test]
 fn gaps_and_doubtful_numbers_warn_and_read_columns_do_not() {
     let cases = json!([
-        ["a,b\n,x\n,y", {"label": "{{a}} beds"}, "row 2 and 1 more: an empty cell"],
+        ["a,b\n,x\n,y", {"label": "{{a}} beds"}, "file row 2 and 1 more: an empty cell"],
         ["a,b\n,x", {"label": "{{ a ~ ' beds' if a }} {{b}}"}, null],
         ["a\n\"1,299\"", {"amount": "{{ a * 2 }}"}, "is ambiguous"],
         ["Total amount\n5", {"label": "{{ total_amount }}"}, null],

@@ -100,7 +100,7 @@ fn a_missing_date_or_duration_is_empty() {
 #[test]
 fn an_error_in_a_list_names_its_cause() {
     let cases = json!([
-        [{"csv": "date,price\na,1\nb,#N/A"}, "values.days[1].price", "row 3: \"#N/A\""],
+        [{"csv": "date,price\na,1\nb,#N/A"}, "values.days[1].price", "file row 3: \"#N/A\""],
         [{"csv": "date,prise\na,1"}, "values.days", "prise"],
         [{"csv": "price,Price\n1,1"}, "values.days", "the same field"],
         [{"csv": "x,y\n1,1"}, "values.days", "date, price"],
@@ -161,17 +161,21 @@ fn rows_that_cannot_be_grouped_are_errors() {
         ("id,note\n1,a", "rows", "fits two lists"),
         ("id,title\n1,a", "rows", "no column names a field"),
         ("key,price\n1,1", "group_by", "unknown column"),
-        ("id,price\n1,1\n,1", "rows", "row 3 has no value"),
-        ("id,price\n1,1\n2,1\n1,x", "rows[0].days[1].price", "row 4"),
+        ("id,price\n1,1\n,1", "rows", "file row 3 has no value"),
+        (
+            "id,price\n1,1\n2,1\n1,x",
+            "rows[0].days[1].price",
+            "file row 4",
+        ),
         (
             "id,title,price\n1,a,1\n2,b,1\n2,c,1",
             "rows[1].title",
-            "row 4: differs",
+            "file row 4: differs",
         ),
         (
             "{\"id\":1,\"Title\":\"a\",\"price\":1}\n{\"id\":1,\"Title\":\"b\"}",
             "rows[0].title",
-            "row 2: differs",
+            "input row 2: differs",
         ),
     ] {
         assert_violation(grouped(rows), path, message);
@@ -256,7 +260,9 @@ fn the_fuel_of_long_series_and_routes_is_linear() {
         });
         assert!(many.fuel() <= 10 * few.fuel(), "{name}");
         let composition = many.json.value().to_string();
-        assert!(composition.matches("\"y\":").count() <= 4000, "{name}");
+        let positions = composition.matches(r#""y":""#).count();
+        let points = composition.matches(r#""y":"#).count() - positions;
+        assert!((1..=4000).contains(&points), "{name}: {points}");
         assert_eq!(composition.contains("\"gap\":true"), name == "run");
     }
 }

@@ -330,7 +330,8 @@ impl<'a> CellWarnings<'a> {
                             .path()
                             .replacen("values", &item("rows", index), 1);
                         let mut warning = lint.warning(&path);
-                        warning.message = format!("first in row {number}: {}", warning.message);
+                        warning.message =
+                            format!("first in file row {number}: {}", warning.message);
                         warning
                     });
                 }

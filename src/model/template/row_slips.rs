@@ -189,7 +189,7 @@ impl Sheet<'_> {
                 warnings.push(Warning::of(
                     format!("rows[{}]{field}", self.row_indices[*index]),
                     WarningCode::SuspiciousValue,
-                    format!("row {}{more}: {message}", self.rows[*index].0),
+                    format!("file row {}{more}: {message}", self.rows[*index].0),
                 ));
             }
         }

@@ -271,7 +271,7 @@ fn a_unit_that_the_template_contradicts_is_reported() {
     check(&request, header, "€5|EUR", "€5.00", "");
     run(&card("{{n|currency(code)}}"), "n\n$1\n€2\n€3")
         .unwrap()
-        .assert_warning("first in row 3");
+        .assert_warning("first in file row 3");
 }
 
 #[test]

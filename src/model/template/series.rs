@@ -30,7 +30,7 @@ pub(super) fn skip_footer(
     let kept = rows.iter().rposition(|(_, cells)| !is_footer(cells))? + 1;
     let (first, _) = *rows.get(kept)?;
     let message = format!(
-        "row {first}: a footer of {} row(s) is no item, and was skipped",
+        "file row {first}: a footer of {} row(s) is no item, and was skipped",
         rows.len() - kept
     );
     rows.truncate(kept);

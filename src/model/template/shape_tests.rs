@@ -94,3 +94,18 @@ fn a_null_operand_names_its_column() {
     let message = &reading.and_then(Reading::all_valid).unwrap_err()[0].message;
     assert!(message.contains("the column \"Tax\" is empty"), "{message}");
 }
+
+#[test]
+fn only_cells_that_fit_are_reported_as_unused() {
+    for (column, cell, warns) in [
+        ("brand", "Acme", false),
+        ("brand", "#ff0000", true),
+        ("link", "https://a.example/item/7", false),
+        ("link", "https://a.example/7.png?w=9", true),
+        ("old price", "ask us", false),
+        ("old price", "12", true),
+    ] {
+        let found = warnings(&format!("name,{column}\nA,{cell}"), &json!({}));
+        assert_eq!(found.contains("unused_data"), warns, "{cell}: {found}");
+    }
+}

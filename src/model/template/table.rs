@@ -112,7 +112,7 @@ impl Table {
         ParsedRows::of_csv(bytes, charset, template, shared).map(ParsedRows::into_table)
     }
 
-    /// What messages call the row at `index`: `row 13` as in a spreadsheet, or `rows[11]` for JSON.
+    /// What messages call the row at `index`: `file row 13` as in a spreadsheet, or `rows[11]` for JSON.
     #[doc(hidden)]
     pub fn row_name(&self, index: usize) -> String {
         let row = self.rows.get(index);
@@ -235,7 +235,7 @@ impl Row {
     #[doc(hidden)]
     pub fn name(&self, index: usize) -> String {
         match &self.csv {
-            Some((number, _)) => format!("row {number}"),
+            Some((number, _)) => format!("file row {number}"),
             None => item("rows", index),
         }
     }
@@ -264,7 +264,7 @@ impl Row {
             }
         }
         if let Some((number, _)) = &self.csv {
-            violation.message = format!("row {number}: {}", violation.message);
+            violation.message = format!("file row {number}: {}", violation.message);
         }
         violation
     }

@@ -401,7 +401,7 @@ fn csv_that_could_be_misread_is_rejected() {
         (
             "first_name,price\nA,1\n\nB,\"1,50,0\"",
             "rows[1].price",
-            "row 4",
+            "file row 4",
         ),
         (
             "first_name;price\nA;1.23,5",

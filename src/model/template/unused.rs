@@ -195,8 +195,16 @@ impl<'a> Unused<'a> {
             } else {
                 name_words.iter().any(|word| header_words.contains(word))
             };
-            let fits = |cell: &String| self.fits(variable, &name, cell);
-            if shares_word || !is_bookkeeping && !names_variable && extra.samples.iter().all(fits) {
+            let fits = |cell: &String| match variable.kind {
+                Kind::Text { .. } if shares_word => !is_location(cell),
+                _ => self.fits(variable, &name, cell),
+            };
+            let is_meant = if shares_word {
+                extra.samples.iter().any(fits)
+            } else {
+                !is_bookkeeping && !names_variable && extra.samples.iter().all(fits)
+            };
+            if is_meant {
                 reasons.push(match variable.kind {
                     _ if shares_word => Evidence::Name,
                     Kind::Text { .. } => Evidence::Text,
@@ -230,7 +238,7 @@ impl<'a> Unused<'a> {
             Kind::Duration { .. } => notation::elapsed(cell).is_some(),
             Kind::Boolean => notation::boolean(cell).is_some(),
             Kind::Color => csscolorparser::parse(cell).is_ok() && number().is_none(),
-            Kind::Url => is_location(cell),
+            Kind::Url => is_media(cell),
             Kind::Enum(options) => options
                 .iter()
                 .any(|option| option.eq_ignore_ascii_case(cell)),
@@ -327,11 +335,16 @@ fn is_rating(cell: &str, best: f64) -> bool {
 
 /// Whether a cell is a URL or the path of a media file.
 fn is_location(cell: &str) -> bool {
+    cell.contains("://") || is_media(cell)
+}
+
+/// Whether a URL or path has the extension of a media file.
+fn is_media(cell: &str) -> bool {
     const EXTENSIONS: &str = "png jpg jpeg webp avif gif svg mp4 mov webm mp3 m4a wav srt vtt";
-    cell.contains("://")
-        || cell.rsplit_once('.').is_some_and(|(_, extension)| {
-            EXTENSIONS
-                .split(' ')
-                .any(|known| known.eq_ignore_ascii_case(extension))
-        })
+    let path = cell.split(['?', '#', ')']).next().unwrap_or_default();
+    path.rsplit_once('.').is_some_and(|(_, extension)| {
+        EXTENSIONS
+            .split(' ')
+            .any(|known| known.eq_ignore_ascii_case(extension))
+    })
 }

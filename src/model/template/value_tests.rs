@@ -123,7 +123,7 @@ fn doubtful_cells_are_reported_with_their_row() {
         );
         assert!(
             warnings.iter().all(|one| one.path.starts_with("rows[1]")
-                && one.message.starts_with("row 3")
+                && one.message.starts_with("file row 3")
                 && one.message.contains(expected)),
             "{warnings:?}"
         );
