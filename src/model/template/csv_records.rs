@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 
 use csv::StringRecord;
 
+use super::blank_items::is_null;
+use super::notation;
 use super::row_slips::drops_quotes;
 
 /// Rows that may precede the header.
@@ -49,7 +51,62 @@ pub(super) fn find_header<'a>(
     });
     let (delimiter, header) =
         headers.max_by_key(|(_, Record { cells, .. })| (matches(cells), cells.len()))?;
-    Some((text, delimiter, header))
+    // A title's table has one row.
+    let main = next_header(text, delimiter, &header, is_known, &[])
+        .filter(|(rows, next)| *rows == 1 && matches(&next.cells) >= matches(&header.cells));
+    Some((text, delimiter, main.map_or(header, |(_, next)| next)))
+}
+
+/// The number of rows below `header`, and the header of another table, if one follows the first empty line.
+/// `numeric` has the columns that fill a number, in which a word is no value.
+pub(super) fn next_header(
+    text: &str,
+    delimiter: u8,
+    header: &Record,
+    is_known: &dyn Fn(&str) -> bool,
+    numeric: &[usize],
+) -> Option<(usize, Record)> {
+    // Without one, the file need not be parsed again. An empty line may have delimiters.
+    let is_empty = |line: &str| {
+        line.bytes()
+            .all(|byte| byte == delimiter || byte.is_ascii_whitespace())
+    };
+    text.trim_end_matches(['\0', '\r', '\n'])
+        .lines()
+        .find(|line| is_empty(line))?;
+    let mut below = records(text, delimiter, 0).skip_while(|record| record.number <= header.number);
+    let (next, expected) = below
+        .by_ref()
+        .zip(header.number + 1..)
+        .find(|(record, expected)| record.number != *expected)?;
+    let rows = expected - header.number - 1;
+    let names = |cells: &StringRecord| {
+        Vec::from_iter(
+            cells
+                .iter()
+                .filter(|cell| !cell.trim().is_empty())
+                .map(str::to_owned),
+        )
+    };
+    let (own, other) = (names(&header.cells), names(&next.cells));
+    let is_word = |cell: &str| {
+        let is_name = |letter: char| letter.is_alphabetic() || " _".contains(letter);
+        cell.trim().chars().count() > 2 && cell.chars().all(is_name) && !is_null(cell)
+    };
+    let has_word_for_number = numeric
+        .iter()
+        .any(|column| next.cells.get(*column).is_some_and(is_word));
+    let is_header = rows > 0
+        && other.len() > 1
+        && other != own
+        && (other.iter().any(|cell| is_known(cell))
+            || other.len() > own.len() + 1
+            || has_word_for_number)
+        && other
+            .iter()
+            .all(|cell| notation::lone_number(cell).is_none())
+        && below.next().is_some();
+    is_header.then_some((rows, next))
 }
 
 /// The header that pandas writes for columns with several levels: `Price,Close`, `Ticker,AAPL`, and then `Date,` with the

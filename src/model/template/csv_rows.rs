@@ -6,7 +6,7 @@ use csv::StringRecord;
 
 use super::budget::Budget;
 use super::cells::{Column, loose_target, targets, values_of};
-use super::csv_records::{Record, find_header, records};
+use super::csv_records::{Record, find_header, next_header, records};
 use super::csv_selection::Selector;
 use super::expression::{InputRow, RowScope};
 use super::fields::violation;
@@ -152,10 +152,17 @@ impl TableReader<'_> {
             .rposition(|name| !name.trim().is_empty())
             .map_or(0, |last| last + 1);
         let is_manifest = !results.is_empty();
+        let numeric = targets
+            .iter()
+            .filter(|(_, target)| matches!(target.variable.kind, Kind::Number { .. }));
+        let numeric = Vec::from_iter(numeric.map(|(index, _)| *index));
+        let other_table =
+            next_header(text, delimiter, &header, &is_known, &numeric).map(|(_, next)| next.number);
         let input = || {
             let below =
                 records(text, delimiter, named).skip_while(|record| record.number <= header.number);
             below
+                .take_while(|record| Some(record.number) != other_table)
                 .take(self.max_input_rows() + 1)
                 .map(|mut record: Record| {
                     if is_manifest {
@@ -207,6 +214,12 @@ impl TableReader<'_> {
                 .chain(formulas.marks()),
         );
         let mut warnings = self.formula_warnings(&formulas);
+        warnings.extend(other_table.map(|number| {
+            let message = format!(
+                "file row {number} starts another table, which is not read; to read it instead, map its columns, or delete the first"
+            );
+            Warning::of("rows", WarningCode::SuspiciousValue, message)
+        }));
         let mut orders = FileOrders::default();
         match layout {
             Layout::List { fields, .. } => {

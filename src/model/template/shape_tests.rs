@@ -109,3 +109,41 @@ fn only_cells_that_fit_are_reported_as_unused() {
         assert_eq!(found.contains("unused_data"), warns, "{cell}: {found}");
     }
 }
+
+fn names(rows: &str, options: &Value) -> String {
+    let rows = read(rows, options)
+        .and_then(Reading::all_valid)
+        .unwrap()
+        .rows;
+    rows.iter()
+        .map(|row| row.values["name"].as_str().unwrap())
+        .collect()
+}
+
+#[test]
+fn of_two_tables_one_is_read() {
+    let none = json!({});
+    for (rows, expected, warns) in [
+        (
+            "Name,Exported\nReport,today\n\nid,Name\n1,A\n2,B",
+            "AB",
+            false,
+        ),
+        (
+            "Name,Exported,\nReport,today,\n,,\nid,Name,Price\n1,A,5",
+            "A",
+            false,
+        ),
+        ("Name,Price\nA,1\nB,2\n\nName,Stock\nX,7", "AB", true),
+        ("Name,Price\nA,1\nB,2\n\nRegion,Target\nN,5", "AB", true),
+        ("Name,Price\nA,1\n\nB,2\nC,3", "ABC", false),
+        ("Name,Option\n\nA,Label\n\nB,Label\n\nC,Label", "ABC", false),
+    ] {
+        assert_eq!(names(rows, &none), expected);
+        assert_eq!(
+            warnings(rows, &none).contains("another table"),
+            warns,
+            "{rows}"
+        );
+    }
+}
