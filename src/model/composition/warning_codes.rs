@@ -83,7 +83,7 @@ warning_codes! {
             cause: "`{name}`, a Jinja statement, or `{{name}}` without `variables`, is drawn as it is",
             remedy: "Use double braces, and declare the variable";
         SuspiciousExpression = "suspicious_expression", Warning,
-            cause: "`{{- n }}` negates its value, `plural` has a form that the locale never uses, or text is ordered against time",
+            cause: "`{{- n }}` negates its value, `plural` has a form that the locale never uses, text is ordered against time, or the template calls `warn`",
             remedy: "Remove the minus, test the number with `if`, or declare a `date` or `duration`";
         CopiesOverlap = "copies_overlap", Warning,
             cause: "The copies of a repeated element all have the same time and position",

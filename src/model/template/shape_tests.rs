@@ -2,6 +2,8 @@
 
 use serde_json::{Value, json};
 
+use super::built_in_tests::{shown, template};
+use super::list_tests::expansion;
 use super::{Reading, Row, RowOptions, RowSource, Template, Values};
 use crate::composition::{Dialect, Violation};
 
@@ -146,4 +148,36 @@ fn of_two_tables_one_is_read() {
             "{rows}"
         );
     }
+}
+
+#[test]
+fn a_chart_warns_of_a_repeated_label_or_adds_it_up() {
+    let csv = "label,value\nFrance,1.1\nChile,5\nfrance,2.2";
+    let values = |sum| json!({"title": "T", "bars": {"csv": csv}, "sum": sum});
+    let warnings = |sum| {
+        expansion(template("chart"), &values(sum))
+            .unwrap()
+            .warnings()
+            .to_vec()
+    };
+    assert!(warnings(false)[0].message.contains("the label France;"));
+    assert_eq!(warnings(true), []);
+    assert_eq!(shown("chart", &values(true)), "|T|France|3.3|Chile|5|");
+}
+
+/// The result is that of Jinja 3.1.
+#[test]
+fn groups_are_sorted_and_can_be_repeated() {
+    let fields = json!({"city": {"type": "text"}, "n": {"type": "number"}});
+    let text = json!({"type": "text", "duration": 1, "repeat": {"over": "rows|groupby('city')", "as": "group"},
+        "text": "{{group.grouper}} {{ group.list|sum(attribute='n') }}"});
+    let request =
+        json!({"variables": {"rows": {"type": "list", "fields": fields}}, "elements": [text]});
+    let values = json!({"rows": {"csv": "city,n\nRome,1\nOslo,2\nrome,4"}});
+    let expanded = expansion(request, &values).unwrap();
+    let elements = &expanded.json.value()["elements"];
+    assert_eq!(
+        [&elements[0]["text"], &elements[1]["text"]],
+        ["Oslo 2", "Rome 5"]
+    );
 }

@@ -73,6 +73,9 @@ const FILTERS: &[Signature] = &[
         &[],
     ),
     ("unique", &["case_sensitive", "attribute"], &[]),
+    ("groupby", &["attribute", "case_sensitive"], &["attribute"]),
+    ("sum_by", &["key", "attribute"], &["key", "attribute"]),
+    ("warn", &["message"], &["message"]),
     ("reverse", &[], &[]),
     (THIN, &["count", "attribute"], &["count"]),
     ("ticks", &["count"], &[]),
@@ -178,6 +181,20 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// The result of `groupby` or `sum_by`.
+    fn grouped(&self, list: Type<'a>) -> Result<Type<'a>, Violation> {
+        let selected = self.selected(&list)?;
+        let Some(key) = self.literal("key") else {
+            selected.printed(self.name)?;
+            return Ok(Type::List(Box::new(Type::Group(Box::new([
+                selected, list,
+            ])))));
+        };
+        selected.require_number(self.name)?;
+        list.item(self.name)?.field(key)?.printed(self.name)?;
+        Ok(list)
+    }
+
     fn positional(mut self) -> Vec<CallArg<'static>> {
         while let Some((_, None)) = self.arguments.last() {
             self.arguments.pop();
@@ -275,6 +292,8 @@ impl<'a> Call<'a> {
                     return Err(key.mismatch(name, "numbers, strings, or an attribute with them"));
                 }
             },
+            "groupby" | "sum_by" => self.grouped(input.ty)?,
+            "warn" => input.ty,
             "reverse" if matches!(input.ty, Type::List(_)) => input.ty,
             "reverse" => {
                 input = input.sequence(name)?;
@@ -316,10 +335,10 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
                 "{parameter} needs a boolean, not a string; name a field as in {name}(attribute='name')"
             )));
         }
-        "attribute" | "test" if string_literal(&argument.expr).is_none() => {
+        "attribute" | "test" | "key" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
-        "code" | "style" | "order" | "method" | "format" if !ty.is_string() => {
+        "code" | "style" | "order" | "method" | "format" | "message" if !ty.is_string() => {
             return Err(ty.mismatch(parameter, "a string"));
         }
         // A `#` in a value must stay text.
@@ -362,6 +381,9 @@ impl<'a> Checker<'a> {
         } else {
             self.check(input)?
         };
+        if filter.name == "warn" && self.row.is_some() {
+            return Err(type_error("warn is a filter of templates, not of tables"));
+        }
         if filter.name == THIN {
             return self.thin(input, &filter.args);
         }

@@ -190,6 +190,7 @@ impl<'a> Checker<'a> {
         let scope = self.scope;
         if let Expr::Var(owner) = owner
             && self.row.is_none()
+            && !matches!(scope.get(owner.id), Some(binding) if matches!(binding.bound.ty, Type::Group(_)))
         {
             let undeclared = || scope.unknown(&format!("{}.{name}", owner.id), "");
             if let Some(binding) = scope.get(owner.id)

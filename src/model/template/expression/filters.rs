@@ -10,7 +10,9 @@ use serde_json::Value as Json;
 
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::{calendar, locale, to_json};
-use super::{arithmetic, colors, comparisons, dates, lists, sorting, strings, thinning, times};
+use super::{
+    arithmetic, colors, comparisons, dates, grouping, lists, sorting, strings, thinning, times,
+};
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -59,6 +61,7 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("default", filters::default);
     environment.add_filter("duration", duration);
     environment.add_filter("first", filters::first);
+    environment.add_filter("groupby", grouping::groupby);
     environment.add_filter("int", int);
     environment.add_filter("join", join);
     environment.add_filter("last", filters::last);
@@ -78,11 +81,13 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("sin", sin);
     environment.add_filter("sort", sorting::sort);
     environment.add_filter("sum", sum);
+    environment.add_filter("sum_by", grouping::sum_by);
     environment.add_filter(thinning::THIN, thinning::thin);
     environment.add_filter("ticks", lists::ticks);
     environment.add_filter("time", time);
     environment.add_filter("unique", sorting::unique);
     environment.add_filter("upper", upper);
+    environment.add_filter("warn", warn);
     environment.add_filter("capitalize", strings::capitalize);
     environment.add_filter("graphemes", strings::graphemes);
     environment.add_filter("initials", strings::initials);
@@ -238,12 +243,20 @@ fn join(
     Ok(parts?.join(&separator))
 }
 
-fn sum(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
+pub(super) fn sum(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {
     let mut total = Value::from(0);
     for (term, _) in keyed(state, list, attribute)? {
         total = arithmetic::calculate(&total, "+", &term)?;
     }
     Ok(arithmetic::rounded(&total))
+}
+
+/// Returns `value`, and makes a `message` that is not empty a warning of the expansion.
+fn warn(state: &State<'_, '_>, value: &Value, message: Option<&str>) -> Value {
+    if let Some(message) = message.filter(|message| !message.is_empty()) {
+        calendar(state).lint.set(format!("{message:.300}"));
+    }
+    value.clone()
 }
 
 fn digits(value: &Value, name: &str, min: i16) -> Result<i16, String> {

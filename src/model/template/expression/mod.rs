@@ -9,6 +9,7 @@ mod comparisons;
 mod context;
 mod dates;
 mod filters;
+mod grouping;
 mod lists;
 mod literals;
 mod names;

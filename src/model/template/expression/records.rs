@@ -7,7 +7,7 @@ use minijinja::value::{Enumerator, Object, ObjectRepr};
 
 use super::context::shared;
 use crate::composition::item;
-use crate::template::record::Record;
+use crate::template::record::{Datum, Entry, Record};
 use crate::template::variables::{Kind, Variables};
 
 /// Reading it takes constant time, as its fuel assumes.
@@ -28,6 +28,23 @@ impl Item {
     /// Such as `values.rows[2].cells[0]`.
     pub(in crate::template) fn path(&self) -> String {
         item(&self.list_path, self.index)
+    }
+
+    /// A copy in which `field` has this scalar value.
+    pub(super) fn with(&self, field: &str, value: &serde_json::Value) -> Option<Self> {
+        let entry = Entry {
+            index: self
+                .record
+                .variables
+                .names()
+                .position(|name| name == field)?,
+            value: Datum::from_scalar(value),
+        };
+        Some(Self {
+            record: Arc::new(self.record.with(std::iter::once(entry))),
+            list_path: Arc::clone(&self.list_path),
+            index: self.index,
+        })
     }
 
     /// A first item for the list with these `fields`, which is one of the `variables` or a field of one.

@@ -18,6 +18,12 @@ use crate::template::format::{self, CivilDate};
 
 const FUEL_PER_ITEM: u64 = 4;
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::template) enum Direction {
+    Ascending,
+    Descending,
+}
+
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
     Exact(Value),
@@ -38,7 +44,11 @@ pub(super) fn sort(state: &State<'_, '_>, list: &Value, Rest(arguments): Rest<Va
     let [reverse, case_sensitive, attribute, order] =
         [0, 1, 2, 3].map(|index| arguments.get(index));
     let order = order.and_then(Value::as_str);
-    let is_descending = reverse.is_some_and(Value::is_true);
+    let direction = if reverse.is_some_and(Value::is_true) {
+        Direction::Descending
+    } else {
+        Direction::Ascending
+    };
     let order = order.map(dates::parse_order).transpose().map_err(invalid)?;
     let mut items = Vec::new();
     let mut values = Vec::new();
@@ -52,15 +62,31 @@ pub(super) fn sort(state: &State<'_, '_>, list: &Value, Rest(arguments): Rest<Va
         items.push(item);
         values.push(value);
     }
-    comparisons::unify(state, &mut values)?;
     let is_exact = order.is_none() && case_sensitive.is_some_and(Value::is_true);
+    let indices = sorted_indices(state, values, direction, is_exact, order)?;
+    Ok(indices
+        .into_iter()
+        .map(|index| items[index].clone())
+        .collect())
+}
+
+/// The indices of `values` in their order. With `is_exact`, texts are ordered by code point.
+pub(super) fn sorted_indices(
+    state: &State<'_, '_>,
+    mut values: Vec<Value>,
+    direction: Direction,
+    is_exact: bool,
+    order: Option<Order>,
+) -> Outcome<Vec<usize>> {
+    let is_descending = direction == Direction::Descending;
+    comparisons::unify(state, &mut values)?;
     let keys = if is_exact {
         values.iter().map(exact_key).collect()
     } else {
         chronological_keys(state, &values, order)?
             .unwrap_or_else(|| values.iter().map(alphabetical_key).collect())
     };
-    let mut pairs = Vec::from_iter(keys.into_iter().zip(0..items.len()));
+    let mut pairs = Vec::from_iter(keys.into_iter().zip(0..values.len()));
     pairs.sort_by(|(one, _), (other, _)| match (one, other) {
         (Some(one), Some(other)) if is_descending => other.cmp(one),
         (Some(one), Some(other)) => one.cmp(other),
@@ -78,7 +104,7 @@ pub(super) fn sort(state: &State<'_, '_>, list: &Value, Rest(arguments): Rest<Va
             order,
         );
     }
-    Ok(indices.map(|index| items[index].clone()).collect())
+    Ok(indices.collect())
 }
 
 /// The first item with each key. Null keys are skipped.
@@ -92,18 +118,20 @@ pub(super) fn unique(
     let mut items = Vec::new();
     for (key, item) in keyed(state, list, attribute)? {
         state.consume_fuel(1)?;
-        let identity = match (key.downcast_object_ref::<Moment>(), key.as_str()) {
-            (Some(moment), _) => moment.instant.to_string(),
-            (_, Some(text)) if !case_sensitive.is_some_and(Value::is_true) => {
-                CaseMapper::new().fold_string(text).into_owned()
-            }
-            _ => to_json(&key).to_string(),
-        };
-        if seen.insert(identity) {
+        if seen.insert(identity(&key, case_sensitive.is_some_and(Value::is_true))) {
             items.push(item);
         }
     }
     Ok(items.into())
+}
+
+/// What equal keys share.
+pub(super) fn identity(key: &Value, is_case_sensitive: bool) -> String {
+    match (key.downcast_object_ref::<Moment>(), key.as_str()) {
+        (Some(moment), _) => moment.instant.to_string(),
+        (_, Some(text)) if !is_case_sensitive => CaseMapper::new().fold_string(text).into_owned(),
+        _ => to_json(key).to_string(),
+    }
 }
 
 fn exact_key(value: &Value) -> Option<Key> {

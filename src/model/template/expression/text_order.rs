@@ -32,6 +32,13 @@ impl TextOrderLint {
         }
     }
 
+    /// Records a warning that the template itself gives.
+    pub(super) fn set(&self, warning: String) {
+        if let Ok(mut message) = self.message.lock() {
+            *message = Some(warning);
+        }
+    }
+
     /// The warning of the last expression.
     pub(in crate::template) fn take(&self) -> Option<String> {
         self.message.lock().ok()?.take()

@@ -28,6 +28,8 @@ pub(in crate::template) enum Type<'a> {
     Item(Cow<'a, Variables>),
     /// An object within a JSON row.
     Object(Arc<Shape>),
+    /// An item of `groupby`, with the types of its `grouper` and its `list`.
+    Group(Box<[Self; 2]>),
     /// A choice between types that no field accepts together. It is only true or false.
     Mixed,
 }
@@ -62,6 +64,7 @@ impl<'a> Type<'a> {
             Self::List(item) => Type::List(Box::new(item.detached())),
             Self::Item(fields) => Type::Item(Cow::Owned(Variables::clone(fields))),
             Self::Object(shape) => Type::Object(Arc::clone(shape)),
+            Self::Group(parts) => Type::Group(Box::new(parts.each_ref().map(Self::detached))),
             Self::Mixed => Type::Mixed,
         }
     }
@@ -93,6 +96,7 @@ impl<'a> Type<'a> {
             Self::List(_) => "a list",
             Self::Item(_) => "a list's item",
             Self::Object(_) => "an object",
+            Self::Group(_) => "a group",
             Self::Mixed => "a choice between incompatible types",
         }
     }
@@ -140,6 +144,18 @@ impl<'a> Type<'a> {
         if let Self::Object(shape) = self {
             return shape.field(name);
         }
+        if let Self::Group(parts) = self {
+            let fields = [
+                ("grouper", &parts[0]),
+                ("list", &parts[1]),
+                ("length", &Self::Number),
+            ];
+            let found = fields.iter().find(|(field, _)| *field == name);
+            let names = fields.iter().map(|(field, _)| *field);
+            return found
+                .map(|(_, ty)| (*ty).clone())
+                .ok_or_else(|| unknown("", ViolationCode::UnknownReference, "field", name, names));
+        }
         let Self::Item(fields) = self else {
             return Err(type_error(format!(
                 "{} has no field {name:?}; filters are written like `rows|length`",
@@ -181,10 +197,24 @@ impl<'a> Type<'a> {
             (Self::Item(one), Self::Item(other)) if one.is(&other) => Self::Item(one),
             // A URL is not escaped, so no text may take its place.
             (Self::Url, Self::Url | Self::Enum(_)) | (Self::Enum(_), Self::Url) => Self::Url,
-            (Self::Url | Self::List(_) | Self::Item(_) | Self::Object(_) | Self::Mixed, _)
-            | (_, Self::Url | Self::List(_) | Self::Item(_) | Self::Object(_) | Self::Mixed) => {
-                Self::Mixed
-            }
+            (
+                Self::Url
+                | Self::List(_)
+                | Self::Item(_)
+                | Self::Object(_)
+                | Self::Group(_)
+                | Self::Mixed,
+                _,
+            )
+            | (
+                _,
+                Self::Url
+                | Self::List(_)
+                | Self::Item(_)
+                | Self::Object(_)
+                | Self::Group(_)
+                | Self::Mixed,
+            ) => Self::Mixed,
             (Self::Text, _) | (_, Self::Text) => Self::Text,
             (Self::Color, _) | (_, Self::Color) => Self::Color,
             (Self::Enum(sample), _) | (_, Self::Enum(sample)) if !sample.is_empty() => {
