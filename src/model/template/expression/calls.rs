@@ -5,6 +5,7 @@ use minijinja::machinery::ast::{self, CallArg, Expr};
 
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
 use super::comparisons::test_names;
+use super::date_arithmetic::per_second;
 use super::dates::parse_order;
 use super::filters::{PLURAL_FORMS, RANGE, decimals, precision};
 use super::lists::tick_count;
@@ -29,6 +30,8 @@ const FILTERS: &[Signature] = &[
     ("percent", &["decimals"], &[]),
     ("date", &["style", "order"], &[]),
     ("time", &[], &[]),
+    ("from_unix", &["unit"], &[]),
+    ("days_until", &["date", "order"], &["date"]),
     ("duration", &[], &[]),
     ("plural", &PLURAL_FORMS, &["other"]),
     ("abs", &[], &[]),
@@ -86,9 +89,21 @@ const FILTERS: &[Signature] = &[
 /// The parameters that are printed like the input of a string filter, and restrict its result as that does.
 const STRING_PARAMETERS: [&str; 5] = ["chars", "sep", "old", "new", "end"];
 /// The filters that read a row's cells as numbers.
-const NUMBER_FILTERS: [&str; 13] = [
-    "number", "currency", "percent", "plural", "duration", "abs", "round", "sin", "cos", "int",
-    "max", "min", "sum",
+const NUMBER_FILTERS: [&str; 14] = [
+    "from_unix",
+    "number",
+    "currency",
+    "percent",
+    "plural",
+    "duration",
+    "abs",
+    "round",
+    "sin",
+    "cos",
+    "int",
+    "max",
+    "min",
+    "sum",
 ];
 const TESTS: &[Signature] = &[
     ("even", &[], &[]),
@@ -212,12 +227,15 @@ impl<'a> Call<'a> {
     fn filter(self, mut input: Typed<'a>) -> Checked<'a> {
         let name = self.name;
         let ty = match name {
-            "number" | "currency" | "percent" | "plural" | "duration" => {
+            "number" | "currency" | "percent" | "plural" | "duration" | "from_unix" => {
                 input.ty.require_number(name)?;
                 Type::Text
             }
             "date" | "time" if input.ty.is_string() => Type::Text,
-            "date" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05")),
+            "days_until" if input.ty.is_string() => Type::Number,
+            "date" | "days_until" => {
+                return Err(input.ty.mismatch(name, "a string such as 2026-03-05"));
+            }
             "time" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05T14:30")),
             "contrast_color" if input.ty.is_string() => {
                 input = input.string(name)?;
@@ -338,7 +356,9 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
         "attribute" | "test" | "key" if string_literal(&argument.expr).is_none() => {
             return Err(type_error(format!("{parameter} must be a name in quotes")));
         }
-        "code" | "style" | "order" | "method" | "format" | "message" if !ty.is_string() => {
+        "code" | "style" | "order" | "method" | "format" | "message" | "unit" | "date"
+            if !ty.is_string() =>
+        {
             return Err(ty.mismatch(parameter, "a string"));
         }
         // A `#` in a value must stay text.
@@ -362,6 +382,7 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
         "style" => format::parse_date_style(text).err(),
         "format" => qr_reserved(text).err(),
         "order" => parse_order(text).err(),
+        "unit" => per_second(text).err(),
         "method" => format::parse_rounding(text).err(),
         _ => None,
     };

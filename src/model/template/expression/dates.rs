@@ -59,7 +59,7 @@ pub(super) fn parse(
             "'{text:.40}' is ambiguous: it could be {one} or {other}; write it in that form, or {ORDER_REMEDY}"
         )),
         _ if text.parse::<f64>().is_ok() => Err(format!(
-            "'{text:.40}' is not a date but a number, whose epoch and unit are unknown; export it as a date such as 2026-03-05"
+            "'{text:.40}' is not a date but a number, whose epoch and unit are unknown; read a Unix time with from_unix, and give a spreadsheet's cell a date format, such as 2026-03-05"
         )),
         _ if order.is_some() => Err(format!(
             "'{text:.40}' is not a date in the given order, nor one such as 2026-03-05"

@@ -11,7 +11,8 @@ use serde_json::Value as Json;
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::{calendar, locale, to_json};
 use super::{
-    arithmetic, colors, comparisons, dates, grouping, lists, sorting, strings, thinning, times,
+    arithmetic, colors, comparisons, date_arithmetic, dates, grouping, lists, sorting, strings,
+    thinning, times,
 };
 use crate::template::format;
 use crate::template::notation::denoised;
@@ -58,9 +59,11 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("cos", cos);
     environment.add_filter("currency", currency);
     environment.add_filter("date", date);
+    environment.add_filter("days_until", date_arithmetic::days_until);
     environment.add_filter("default", filters::default);
     environment.add_filter("duration", duration);
     environment.add_filter("first", filters::first);
+    environment.add_filter("from_unix", date_arithmetic::from_unix);
     environment.add_filter("groupby", grouping::groupby);
     environment.add_filter("int", int);
     environment.add_filter("join", join);
@@ -335,20 +338,28 @@ fn date(
     order: Option<&str>,
 ) -> Outcome<String> {
     let order = order.map(dates::parse_order).transpose().map_err(invalid)?;
-    let (date, precision) = if let Some(moment) = moment(state, value, order)? {
-        (moment.date, moment.precision)
-    } else {
-        let mut fuel = 0;
-        let period = dates::parse_period(&text(value)?, order, || {
-            fuel = MONTH_NAMES_FUEL;
-            calendar(state).months()
-        });
-        state.consume_fuel(fuel)?;
-        period.map_err(invalid)?
-    };
+    let (date, precision) = period(state, value, order)?;
     localised(state, |locale| {
         format::date(locale, date, precision.limit(style.unwrap_or("medium"))?)
     })
+}
+
+/// The day, month or year of a value, in the template's time zone.
+pub(super) fn period(
+    state: &State<'_, '_>,
+    value: &Value,
+    order: Option<dates::Order>,
+) -> Outcome<(format::CivilDate, format::Precision)> {
+    if let Some(moment) = moment(state, value, order)? {
+        return Ok((moment.date, moment.precision));
+    }
+    let mut fuel = 0;
+    let period = dates::parse_period(&text(value)?, order, || {
+        fuel = MONTH_NAMES_FUEL;
+        calendar(state).months()
+    });
+    state.consume_fuel(fuel)?;
+    period.map_err(invalid)
 }
 
 /// A `date` value, or a text that the time zone converts.

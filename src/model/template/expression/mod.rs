@@ -7,6 +7,7 @@ mod check;
 mod colors;
 mod comparisons;
 mod context;
+mod date_arithmetic;
 mod dates;
 mod filters;
 mod grouping;
