@@ -28,12 +28,18 @@ pub(super) struct ValueFlags {
     /// Keep only the input rows for which this holds, as in `status == "Active"`; repeatable. With `LIST=` before it, it applies to that list's file.
     #[arg(long = "where", value_name = "EXPRESSION")]
     conditions: Vec<String>,
+    /// Order the input rows by a column or an expression, as in `date desc`. With `LIST=` before it, it applies to that list's file.
+    #[arg(long, value_name = "COLUMN")]
+    order_by: Vec<String>,
+    /// Keep only this many of the selected rows. With `LIST=` before it, it applies to that list's file.
+    #[arg(long, value_name = "COUNT", value_parser = count)]
+    limit: Vec<String>,
     /// The key of the rows in a JSON file with several arrays, such as `data.products`. With `LIST=` before it, it applies to that list's file.
     #[arg(long, value_name = "KEY")]
     rows_at: Vec<String>,
 }
 
-/// What `--where` and `--rows-at` apply to unless they name a list.
+/// What the options of a table apply to unless they name a list.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum MainTable {
     BatchRows,
@@ -44,12 +50,22 @@ pub(super) enum MainTable {
 pub(super) struct TableFlags<'a> {
     pub(super) columns: BTreeMap<String, String>,
     pub(super) condition: Option<String>,
+    pub(super) order_by: Option<&'a str>,
+    pub(super) limit: Option<usize>,
     pub(super) rows_at: Option<&'a str>,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
+}
+
+fn count(text: &str) -> Result<String, &'static str> {
+    let number = text.rsplit('=').next().unwrap_or_default();
+    let is_count = number.parse::<std::num::NonZeroUsize>().is_ok();
+    is_count
+        .then(|| text.to_owned())
+        .ok_or("expected a positive integer")
 }
 
 /// Violations as the server would report them.
@@ -157,6 +173,8 @@ fn read_list(
     };
     table["columns"] = json!(flags.columns);
     table["where"] = json!(flags.condition);
+    table["order_by"] = json!(flags.order_by);
+    table["limit"] = json!(flags.limit);
     let mut values = Values::from_iter([(list.to_owned(), table)]);
     let unfilled =
         confine(template, &mut values, shared, &directory, &mut warnings).map_err(invalid)?;
@@ -176,6 +194,8 @@ impl ValueFlags {
             && self.values.is_none()
             && self.column.is_empty()
             && self.conditions.is_empty()
+            && self.order_by.is_empty()
+            && self.limit.is_empty()
             && self.rows_at.is_empty()
     }
 
@@ -215,6 +235,13 @@ impl ValueFlags {
         TableFlags {
             columns: columns.cloned().collect(),
             condition: conditions.reduce(|earlier, next| RowOptions::conjunction(&earlier, &next)),
+            order_by: self.order_by.iter().rev().find_map(own),
+            limit: self
+                .limit
+                .iter()
+                .rev()
+                .find_map(own)
+                .and_then(|count| count.parse().ok()),
             rows_at: self.rows_at.iter().rev().find_map(own),
         }
     }
@@ -283,8 +310,10 @@ impl ValueFlags {
         let template = Template::new(request, Dialect::Native).map_err(invalid)?;
         let unused = self.table(&template, None, MainTable::Lists);
         anyhow::ensure!(
-            unused.condition.is_none() && unused.rows_at.is_none(),
-            "--where and --rows-at need a list that is read with --set LIST=@FILE"
+            unused.condition.is_none()
+                && unused.limit.is_none()
+                && unused.order_by.or(unused.rows_at).is_none(),
+            "--where, --order-by, --limit and --rows-at need a list that is read with --set LIST=@FILE"
         );
         if let Some(name) = unused.columns.keys().next() {
             anyhow::bail!(

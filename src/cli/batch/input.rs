@@ -112,7 +112,13 @@ impl Input {
         let values = Arc::new(call.values.read(&template, MainTable::BatchRows)?.0);
         let reading = read_rows(call, &template, &values)?;
         if reading.excluded > 0 {
-            errln!("--where excludes {} of the input rows", reading.excluded);
+            let flags = call.values.table(&template, None, MainTable::BatchRows);
+            let cause = if flags.limit.is_some() {
+                "the selection"
+            } else {
+                "--where"
+            };
+            errln!("{cause} excludes {} of the input rows", reading.excluded);
         }
         let (mut table, mut warnings) = reading.parsed.into_table();
         warnings.extend(overridden(&values, &table, &reading.invalid));
@@ -322,6 +328,8 @@ fn read_rows(
     let flags = call.values.table(template, None, MainTable::BatchRows);
     let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
     options.condition = flags.condition;
+    options.order_by = flags.order_by.map(str::to_owned);
+    options.limit = flags.limit;
     let is_read = |key: &str| template.has_variable(key) || options.names_column(key);
     let rows = json_rows(&call.rows, &bytes, flags.rows_at, is_read)?;
     let rows = rows.map(Packed::of_array).transpose().map_err(invalid)?;

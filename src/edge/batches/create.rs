@@ -40,8 +40,16 @@ use crate::template::{
 /// Below this level, the leader may ignore the stored file names.
 const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
-const TEXT_PARAMS: [&str; 5] = ["project_id", "webhook_url", "charset", "group_by", "where"];
-const JSON_PARAMS: [&str; 9] = [
+const TEXT_PARAMS: [&str; 6] = [
+    "order_by",
+    "project_id",
+    "webhook_url",
+    "charset",
+    "group_by",
+    "where",
+];
+const JSON_PARAMS: [&str; 10] = [
+    "limit",
     "version",
     "values",
     "priority",
@@ -75,6 +83,11 @@ pub(crate) struct NewBody {
     /// An expression over an input row's cells, such as `status == "Active"`. Only the rows for which it holds are kept.
     #[schema(rename = "where")]
     condition: Option<String>,
+    /// A column or an expression that orders the selected rows, such as `date desc`.
+    order_by: Option<String>,
+    /// The number of those rows to keep, before `group_by`.
+    #[schema(minimum = 1)]
+    limit: Option<usize>,
     /// Renders the valid rows instead of rejecting the batch. The others get the status `invalid`.
     skip_invalid: Option<bool>,
     /// Values for all rows. A row's own take precedence.
@@ -136,6 +149,8 @@ fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
         group_by: fields.optional("group_by"),
         columns: fields.optional("columns"),
         condition: fields.optional("where"),
+        order_by: fields.optional("order_by"),
+        limit: fields.optional("limit"),
         skip_invalid: fields.optional("skip_invalid"),
         values: fields.optional("values"),
         priority: given("priority").map(|render| render.priority),
@@ -255,6 +270,8 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
         ("column" = Option<Vec<String>>, Query, description = "With CSV: an entry of `columns`, as `NAME=COLUMN`; repeatable"),
         ("where" = Option<String>, Query, description = "With CSV: `where`"),
+        ("order_by" = Option<String>, Query, description = "With CSV: `order_by`"),
+        ("limit" = Option<usize>, Query, description = "With CSV: `limit`"),
         ("skip_invalid" = Option<bool>, Query, description = "With CSV: `skip_invalid`"),
         ("values" = Option<String>, Query, description = "With CSV: `values`, as JSON"),
         ("metadata" = Option<String>, Query, description = "With CSV: `metadata`, as JSON"),
@@ -324,6 +341,8 @@ pub(crate) async fn create(
             request.columns.unwrap_or_default(),
         );
         options.condition = request.condition;
+        options.order_by = request.order_by;
+        options.limit = request.limit;
         let source = match &request.rows {
             Rows::Json(rows) => RowSource::Json(rows),
             Rows::Csv(bytes, charset) => RowSource::Text(bytes, charset.as_deref()),

@@ -40,13 +40,14 @@ pub(super) struct Selector<'a> {
 }
 
 impl Selector<'_> {
-    /// Stops after the first selected record beyond `limit`.
+    /// Stops after the first selected record beyond `limit`, unless the options order or limit them.
     pub(super) fn select(
         mut self,
         records: impl Iterator<Item = Record>,
         limit: usize,
     ) -> Result<Selection, Vec<Violation>> {
         let mut selection = Selection::default();
+        let mut keys = Vec::new();
         for Record {
             number,
             mut cells,
@@ -75,9 +76,20 @@ impl Selector<'_> {
                 .unquoted
                 .extend((drops_quotes && !self.header.drops_quotes).then_some(number));
             selection.records.push((number, cells));
-            if selection.records.len() > limit {
+            if self.formulas.ranks() {
+                keys.push(self.formulas.take_key());
+            } else if selection.records.len() > limit {
                 break;
             }
+        }
+        if self.formulas.ranks() {
+            let kept = self.formulas.ranked(keys)?;
+            selection.excluded += selection.records.len() - kept.len();
+            let mut all = Vec::from_iter(selection.records.into_iter().map(Some));
+            selection.records = kept
+                .into_iter()
+                .filter_map(|index| all[index].take())
+                .collect();
         }
         Ok(selection)
     }

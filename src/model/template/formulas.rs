@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::budget::Budget;
 use super::expression::{
-    Calendar, Context, Expression, InputRow, NULL_OPERAND, Notation, Purpose, RowScope, RowValues,
-    headers_named, printed, to_json,
+    Calendar, Context, Direction, Expression, InputRow, NULL_OPERAND, Notation, Purpose, RowScope,
+    RowValues, headers_named, printed, sorted_rows, to_json,
 };
 use super::fields::violation;
 use super::formula_lints::{Currencies, Literals};
@@ -21,6 +21,7 @@ use super::unused::OTHER_CURRENCY;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode};
 
 pub(super) const WHERE: &str = "where";
+pub(super) const ORDER_BY: &str = "order_by";
 pub(super) const MAX_PLACEHOLDERS: usize = 500;
 /// For all formulas of a table. Each name in them is searched among all columns.
 const MAX_BYTES: usize = 16 << 10;
@@ -73,6 +74,10 @@ pub(super) enum Verdict {
 pub(super) struct Formulas {
     pub(super) scope: RowScope,
     condition: Option<Formula>,
+    order: Option<(Formula, Direction)>,
+    pub(super) limit: Option<usize>,
+    /// The sort key of the last row. `None`: its selection or its order is unknown.
+    key: Option<Value>,
     /// By their index among the mapped headers.
     columns: BTreeMap<usize, Formula>,
     /// By the same index.
@@ -94,6 +99,9 @@ impl Formulas {
         Self {
             scope,
             condition: None,
+            order: None,
+            limit: None,
+            key: None,
             columns: BTreeMap::new(),
             currencies: BTreeMap::new(),
             literals: Literals::default(),
@@ -111,7 +119,53 @@ impl Formulas {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.condition.is_none() && self.columns.is_empty()
+        self.condition.is_none() && self.columns.is_empty() && !self.ranks()
+    }
+
+    /// Whether [`Self::ranked`] changes the selection.
+    pub(super) fn ranks(&self) -> bool {
+        self.order.is_some() || self.limit.is_some()
+    }
+
+    pub(super) fn set_order(
+        &mut self,
+        source: &str,
+        direction: Direction,
+    ) -> Result<(), Violation> {
+        let pieces = vec![self.compile(source, source, ORDER_BY, Purpose::Scalar)?];
+        self.order = Some((self.formula(ORDER_BY, ORDER_BY, pieces), direction));
+        Ok(())
+    }
+
+    /// The sort key of the row that was just run, if it has one.
+    pub(super) fn take_key(&mut self) -> Option<Value> {
+        self.key.take()
+    }
+
+    /// The indices of the rows that `limit` keeps, in order. Those without a key follow, so that their errors are reported.
+    pub(super) fn ranked(&self, keys: Vec<Option<Value>>) -> Result<Vec<usize>, Vec<Violation>> {
+        let (known, unknown): (Vec<usize>, Vec<usize>) =
+            (0..keys.len()).partition(|index| keys[*index].is_some());
+        let mut kept = match &self.order {
+            Some((_, direction)) => {
+                let keys = Vec::from_iter(keys.into_iter().flatten());
+                let marks = Marks::new(self.delimiter);
+                let order = sorted_rows(
+                    &keys,
+                    *direction,
+                    marks,
+                    self.notation.locale_mark,
+                    Arc::clone(&self.calendar),
+                );
+                let order = order
+                    .map_err(|message| vec![violation(ORDER_BY, ViolationCode::Type, message)])?;
+                order.into_iter().map(|position| known[position]).collect()
+            }
+            None => known,
+        };
+        kept.truncate(self.limit.unwrap_or(usize::MAX));
+        kept.extend(unknown);
+        Ok(kept)
     }
 
     pub(super) fn set_condition(&mut self, text: &str) -> Result<(), Violation> {
@@ -225,12 +279,15 @@ impl Formulas {
         let values = Arc::new(RowValues::new(row, &self.scope, Arc::clone(&self.notation)));
         let context = Context::of_row(Arc::clone(&values), Arc::clone(&self.calendar));
         let condition = self.condition.iter().map(|formula| (None, formula));
+        let order = self.order.iter().map(|(formula, _)| (None, formula));
+        // It is null without `order_by`.
+        let mut key = Value::Null;
         let columns = self
             .columns
             .iter()
             .map(|(index, formula)| (Some(*index), formula));
         let mut results = Vec::new();
-        for (index, formula) in condition.chain(columns) {
+        for (index, formula) in condition.chain(order).chain(columns) {
             let mut lints = Vec::new();
             let result = formula.evaluate(&context, &mut fuel.used, &mut self.budget, &mut lints);
             check_limits(&formula.path, *fuel, self.budget)?;
@@ -274,13 +331,16 @@ impl Formulas {
                         let cause = format!("the column {} is empty", names.join(" or "));
                         error.message = error.message.replacen(NULL_OPERAND, &cause, 1);
                     }
+                    self.key = index.map(|_| key);
                     return Ok(Verdict::Invalid(error));
                 }
                 (Ok(value), Some(index)) => results.push((index, value)),
+                (Ok(value), None) if formula.path == ORDER_BY => key = value,
                 (Ok(Value::Bool(true)), None) => {}
                 (Ok(_), None) => return Ok(Verdict::Excluded),
             }
         }
+        self.key = Some(key);
         Ok(Verdict::Selected(results))
     }
 

@@ -38,6 +38,20 @@ pub(super) struct Findings {
 }
 
 impl Findings {
+    /// The selected `rows` at `indices`, to which the findings then refer.
+    fn keep(&mut self, rows: &Packed<Value>, indices: &[usize]) -> Packed<Value> {
+        let mut kept = Packed::<Value>::default();
+        let mut faults = std::mem::take(&mut self.faults);
+        for index in indices {
+            self.faults
+                .extend(faults.remove(index).map(|fault| (kept.count(), fault)));
+            kept.push(&rows.get(*index));
+        }
+        self.origins = indices.iter().map(|index| self.origins[*index]).collect();
+        self.excluded += rows.count() - kept.count();
+        kept
+    }
+
     /// What messages call the selected row at `index`.
     pub(super) fn row_name(&self, index: usize) -> String {
         input_row(self.origins.get(index).copied().unwrap_or(index))
@@ -113,7 +127,7 @@ impl TableReader<'_> {
         findings: &mut Findings,
         fuel: &mut Fuel,
     ) -> Result<Packed<Value>, Vec<Violation>> {
-        if matches!(self.layout, Layout::Rows) && self.options.condition.is_none() {
+        if matches!(self.layout, Layout::Rows) && !self.options.selects() {
             check_count(input.count())?;
         }
         check_input_rows(input.count(), self.max_input_rows())?;
@@ -139,6 +153,7 @@ impl TableReader<'_> {
             .map(|index| keys[*index].clone())
             .collect();
         let mut rows = Packed::<Value>::default();
+        let mut sort_keys = Vec::new();
         for (index, mut row) in input.iter().enumerate() {
             let mut added =
                 match formulas.run(InputRow::Json(&row, &keys), || input_row(index), fuel)? {
@@ -174,16 +189,20 @@ impl TableReader<'_> {
                 .budget
                 .spend(mapped.headers[keys.len()..].iter().map(String::len).sum());
             findings.origins.push(index);
+            sort_keys.push(formulas.take_key());
             rows.push(&row);
         }
         findings.warnings.extend(self.formula_warnings(&formulas));
+        if formulas.ranks() {
+            return Ok(findings.keep(&rows, &formulas.ranked(sort_keys)?));
+        }
         Ok(rows)
     }
 
     /// The shapes of the `keys` that an expression may name.
     fn shapes(self, input: &Packed<Value>, keys: &[String]) -> BTreeMap<usize, Arc<Shape>> {
         let mut columns = self.options.columns.values();
-        if self.options.condition.is_none() && !columns.any(|text| text.contains(['{', '.', '['])) {
+        if !self.options.selects() && !columns.any(|text| text.contains(['{', '.', '['])) {
             return BTreeMap::new();
         }
         let mut named = self.options.spellings();

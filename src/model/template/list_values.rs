@@ -8,7 +8,7 @@ use super::budget::Budget;
 use super::cells::{find, is_near};
 use super::csv_rows::{Layout, decode};
 use super::fields::{Fields, violation};
-use super::formulas::{Fuel, WHERE};
+use super::formulas::{Fuel, ORDER_BY, WHERE};
 use super::groups::MAX_GROUPED_ROWS;
 use super::item_columns::{FieldNames, MAX_OTHER_KEYS, canonical};
 use super::json_rows::json_lines;
@@ -117,12 +117,18 @@ impl Template {
                 group_by: None,
                 columns: written.optional("columns").unwrap_or_default(),
                 condition: written.optional(WHERE),
+                order_by: written.optional(ORDER_BY),
+                limit: written.optional("limit"),
             };
             written.finish()?;
             // The table is read as a batch of one group.
             let relocated = |found: &str| match found.strip_prefix("rows[0].") {
                 Some(rest) => format!("values.{rest}"),
-                None if found.starts_with("columns") || found == WHERE => format!("{path}.{found}"),
+                None if found.starts_with("columns")
+                    || [WHERE, ORDER_BY, "limit"].contains(&found) =>
+                {
+                    format!("{path}.{found}")
+                }
                 None => path.clone(),
             };
             let reader = TableReader {

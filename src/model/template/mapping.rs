@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::cells::{find, loose_target};
-use super::expression::{Purpose, headers_named};
+use super::expression::{Direction, Purpose, headers_named};
 use super::fields::{unknown, violation};
 use super::formulas::{Formulas, MAX_PLACEHOLDERS};
 use super::item_columns::{FieldNames, canonical};
@@ -31,6 +31,10 @@ pub struct RowOptions {
     pub columns: BTreeMap<String, String>,
     /// `where`: the expression that selects input rows.
     pub condition: Option<String>,
+    /// The column or expression that orders the selected rows. It may end with `asc` or `desc`.
+    pub order_by: Option<String>,
+    /// The number of those rows to keep.
+    pub limit: Option<usize>,
 }
 
 impl RowOptions {
@@ -39,7 +43,7 @@ impl RowOptions {
         Self {
             group_by: group_by.map(str::to_owned),
             columns,
-            condition: None,
+            ..Self::default()
         }
     }
 
@@ -58,7 +62,23 @@ impl RowOptions {
     }
 
     pub(super) fn is_plain(&self) -> bool {
-        self.columns.is_empty() && self.condition.is_none()
+        self.columns.is_empty() && !self.selects()
+    }
+
+    /// Whether only some input rows are kept, or in another order.
+    pub(super) fn selects(&self) -> bool {
+        self.condition.is_some() || self.order_by.is_some() || self.limit.is_some()
+    }
+
+    /// The column or expression of `order_by`, and its direction.
+    fn order(&self) -> Option<(&str, Direction)> {
+        let text = self.order_by.as_deref()?.trim();
+        let (key, direction) = match text.rsplit_once(' ') {
+            Some((key, word)) if word.eq_ignore_ascii_case("desc") => (key, Direction::Descending),
+            Some((key, word)) if word.eq_ignore_ascii_case("asc") => (key, Direction::Ascending),
+            _ => (text, Direction::Ascending),
+        };
+        Some((unbraced(key.trim_end()), direction))
     }
 
     /// The canonical form of all that may be the header of a column.
@@ -77,10 +97,12 @@ impl RowOptions {
             .as_deref()
             .map(unbraced)
             .into_iter()
+            .chain(self.order().map(|(key, _)| key))
             .chain(placeholders);
         let named = sources.take(MAX_PLACEHOLDERS).flat_map(headers_named);
         named
             .chain(texts.cloned())
+            .chain(self.order().map(|(key, _)| key.to_owned()))
             .map(|name| canonical(&name))
             .collect()
     }
@@ -118,6 +140,21 @@ impl Mapped {
         }
         if let Some(condition) = &options.condition {
             formulas.set_condition(condition)?;
+        }
+        if options.limit == Some(0) {
+            return Err(violation(
+                "limit",
+                ViolationCode::Range,
+                "must be at least 1",
+            ));
+        }
+        formulas.limit = options.limit;
+        if let Some((key, direction)) = options.order() {
+            let column = formulas
+                .scope
+                .find(key)
+                .map(|_| format!("row[{}]", Value::from(key)));
+            formulas.set_order(column.as_deref().unwrap_or(key), direction)?;
         }
         let is_json = formulas.scope.shapes.is_some();
         let scalar_of = |header: &str| {

@@ -50,9 +50,10 @@ pub(super) struct TableReader<'a> {
 impl TableReader<'_> {
     /// The limit of rows before `where` selects some.
     pub(super) fn max_input_rows(self) -> usize {
-        match self.options.condition {
-            Some(_) => MAX_GROUPED_ROWS,
-            None => self.layout.max_records(),
+        if self.options.selects() {
+            MAX_GROUPED_ROWS
+        } else {
+            self.layout.max_records()
         }
     }
 

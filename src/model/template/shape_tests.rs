@@ -21,6 +21,11 @@ fn shop() -> Template {
 fn read(rows: &str, options: &Value) -> Result<Reading<Vec<Row>>, Vec<Violation>> {
     let mut options = RowOptions::new(None, serde_json::from_value(options.clone()).unwrap());
     options.condition = options.columns.remove("where");
+    options.order_by = options.columns.remove("order_by");
+    options.limit = options
+        .columns
+        .remove("limit")
+        .map(|count| count.parse().unwrap());
     Reading::of(
         RowSource::Text(rows.as_bytes(), None),
         &shop(),
@@ -179,5 +184,60 @@ fn groups_are_sorted_and_can_be_repeated() {
     assert_eq!(
         [&elements[0]["text"], &elements[1]["text"]],
         ["Oslo 2", "Rome 5"]
+    );
+}
+
+#[test]
+fn rows_are_ordered_and_limited_after_where() {
+    let cells = [
+        ["A", "$9", "3/25/2026"],
+        ["B", "", "12/1/2025"],
+        ["C", "$1,200", "4/1/2026"],
+        ["D", "$10", ""],
+    ];
+    let csv = cells.map(|[name, cost, day]| format!("\n{name},\"{cost}\",{day}"));
+    let lines = cells
+        .map(|[name, cost, day]| json!({"name": name, "Unit cost": cost, "day": day}).to_string());
+    for rows in [
+        format!("name,Unit cost,day{}", csv.concat()),
+        lines.join("\n"),
+    ] {
+        for (options, expected) in [
+            (json!({"order_by": "Unit cost"}), "ADCB"),
+            (json!({"order_by": "unit_cost DESC", "limit": "2"}), "CD"),
+            (json!({"order_by": "day desc"}), "CABD"),
+            (
+                json!({"order_by": "name|lower desc", "where": "name != 'D'", "limit": "1"}),
+                "C",
+            ),
+            (json!({"limit": "3"}), "ABC"),
+            // The rows beyond the limit cannot be invalid.
+            (
+                json!({"order_by": "Unit cost", "limit": "3", "price": "{{ unit_cost * 2 }}"}),
+                "ADC",
+            ),
+        ] {
+            assert_eq!(names(&rows, &options), expected, "{options}");
+        }
+    }
+    for (rows, expected) in [
+        ("name,n\nA,1\nB,2\nC,many", "\"many\""),
+        ("name,n\nA,1/2/2026\nB,3/4/2026", "ambiguous"),
+    ] {
+        let error = &read(rows, &json!({"order_by": "n"})).unwrap_err()[0];
+        assert!(
+            error.path == "order_by" && error.message.contains(expected),
+            "{error:?}"
+        );
+    }
+}
+
+#[test]
+fn a_limit_applies_before_that_of_a_list() {
+    let rows = Vec::from_iter((0..30_000).map(|n| format!("\nL{n},{n}")));
+    let bars = json!({"csv": format!("label,value{}", rows.concat()), "order_by": "value desc", "limit": 2});
+    assert_eq!(
+        shown("chart", &json!({"title": "T", "bars": bars})),
+        "|T|L29999|29,999|L29998|29,998|"
     );
 }

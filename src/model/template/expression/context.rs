@@ -19,7 +19,7 @@ use crate::template::variables::{Kind, Variable};
 pub(super) const VALUES: &str = "values";
 /// The filter through which a cell, or a name of a `let`, is read.
 pub(super) const READ: &str = "read";
-const CALENDAR: &str = "calendar";
+pub(super) const CALENDAR: &str = "calendar";
 pub(super) const LOOP_FIELDS: [&str; 5] = ["index", "index0", "length", "first", "last"];
 
 /// The root of a checked expression's names. Clones share the values.
