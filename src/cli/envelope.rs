@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
+use framelane_model::template::Table;
 use serde_json::Value;
 
 use crate::composition::Json;
@@ -30,6 +31,9 @@ pub(super) fn json_rows(
         Err(_) if key.is_none() && (!is_named_json || text.starts_with(b"{\"")) => return Ok(None),
         Err(error) => return Err(error).with_context(|| format!("`{name}` is not valid JSON")),
     };
+    if let Some(rows) = Table::rows_of_columns(&root).filter(|_| key.is_none()) {
+        return Ok(Some(rows.collect()));
+    }
     let may_be_row = key.is_none() && !text.contains(&b'\n');
     match &root {
         Value::Array(_) if key.is_none() => return Ok(Some(root)),
@@ -37,6 +41,9 @@ pub(super) fn json_rows(
             return Ok(None);
         }
         _ => {}
+    }
+    if key.is_some() || !has_array(&root) {
+        transpose(&mut root);
     }
     let mut arrays = Vec::new();
     collect_arrays(&mut root, "", &mut arrays);
@@ -51,10 +58,28 @@ pub(super) fn json_rows(
     match &mut arrays[..] {
         [(_, rows)] => Ok(Some(rows.take())),
         [] if may_be_row => Ok(None),
-        _ if candidates.is_empty() => bail!("`{name}` has no key with an array of objects"),
+        _ if candidates.is_empty() => {
+            bail!("`{name}` has no key with an array of objects, or with columns of one length")
+        }
         _ => bail!(
             "choose the rows of `{name}` with --rows-at: it has arrays of objects at {candidates}"
         ),
+    }
+}
+
+fn has_array(value: &Value) -> bool {
+    let mut members = value.as_object().into_iter().flatten();
+    members.any(|(_, member)| member[0].is_object() || has_array(member))
+}
+
+/// Replaces the tables that are stored by column with their rows.
+fn transpose(value: &mut Value) {
+    for (_, member) in value.as_object_mut().into_iter().flatten() {
+        let rows = Table::rows_of_columns(member).map(Value::from_iter);
+        match rows {
+            Some(rows) => *member = rows,
+            None => transpose(member),
+        }
     }
 }
 
@@ -96,6 +121,16 @@ mod tests {
             (r#"{"slides": [{"n": 1}]}"#, None, "lines"),
             ("{\"n\": 1}\n{\"n\": 2}", None, "lines"),
             ("{\n\"a\": []}", None, "has no key"),
+            (
+                r#"{"units": {"t": "C"}, "daily": {"n": [1], "t": [9]}}"#,
+                None,
+                r#"[{"n":1,"t":9}]"#,
+            ),
+            (
+                r#"{"n": {"0": 1}, "t": {"0": 9}}"#,
+                None,
+                r#"[{"n":1,"t":9}]"#,
+            ),
             ("[{", None, "not valid JSON"),
         ] {
             let outcome = match json_rows(Path::new("a.json"), text.as_bytes(), key, |key| {

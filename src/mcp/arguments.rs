@@ -179,6 +179,17 @@ fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<Media<'a>
     if declaration["type"] == "list" {
         crate::clients::unquote(value);
     }
+    let fields = declaration["fields"].as_object().into_iter().flatten();
+    let mut required = fields.filter(|(_, field)| field.get("default").is_none());
+    // A scalar is the only required field of its item.
+    let declaration = match required.next() {
+        Some((_, field))
+            if value.is_string() && !value.as_str().is_some_and(|text| text.starts_with('[')) =>
+        {
+            field
+        }
+        _ => declaration,
+    };
     match value {
         Value::Array(items) => items
             .iter_mut()

@@ -119,6 +119,24 @@ enum Rows {
     Csv(Vec<u8>, Option<String>),
 }
 
+impl Rows {
+    /// Reads `{"csv": "…"}`, or an object with an array for each column.
+    fn of_object(rows: Value) -> Self {
+        if let Some(text) = rows["csv"].as_str() {
+            return Self::Csv(text.into(), None);
+        }
+        let packed = Table::rows_of_columns(&rows).map(|by_column| {
+            let mut packed = Packed::<Value>::default();
+            by_column.for_each(|row| packed.push(&row));
+            packed
+        });
+        packed.map_or_else(
+            || Self::Invalid(Table::from_json(rows).err().unwrap_or_default()),
+            Self::Json,
+        )
+    }
+}
+
 /// An existing batch, or the result of a dry run.
 #[derive(Debug, Serialize, ToSchema)]
 #[serde(untagged)]
@@ -211,7 +229,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         let read = |mut json: BatchJson| {
             let rows = match json.rest.take("rows").unwrap_or_default() {
                 Value::Array(_) => Rows::Json(json.rows),
-                other => Rows::Invalid(Table::from_json(other).err().unwrap_or_default()),
+                other => Rows::of_object(other),
             };
             read_request(json.rest.value(), rows)
         };

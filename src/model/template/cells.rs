@@ -448,6 +448,9 @@ fn parse(
         Kind::Enum(options) => Ok(notation::option(options, cell)
             .map_or(cell, String::as_str)
             .into()),
+        Kind::List(_) if column.is_some() => kind
+            .converted(&cell.into())
+            .ok_or("is not a list; split it in columns, as in {{ images|split(',') }}"),
         _ => Ok(cell.into()),
     }
 }

@@ -1,11 +1,12 @@
 //! Rows from CSV as spreadsheets save it.
 
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
 
 use csv::StringRecord;
 
 use super::budget::Budget;
-use super::cells::{Column, loose_target, targets, values_of};
+use super::cells::{Column, Target, find, loose_target, targets, values_of};
 use super::csv_records::{Record, find_header, next_header, records};
 use super::csv_selection::Selector;
 use super::expression::{InputRow, RowScope};
@@ -137,7 +138,7 @@ impl TableReader<'_> {
         let (mut item_columns, targets) = if matches!(layout, Layout::Rows) {
             (
                 ItemColumns::default(),
-                targets(variables, &mapped.headers, &results)?,
+                row_targets(variables, &mapped, &results)?,
             )
         } else {
             let item_columns = field_names.columns(variables, &mapped.headers)?;
@@ -330,6 +331,30 @@ impl TableReader<'_> {
             excluded: selection.excluded,
         })
     }
+}
+
+/// The variables of the columns of a batch, among them the lists that one column fills.
+fn row_targets<'a>(
+    variables: &'a Variables,
+    mapped: &Mapped,
+    results: &[usize],
+) -> Result<BTreeMap<usize, Target<'a>>, Vec<Violation>> {
+    let ignored = Vec::from_iter(results.iter().chain(&mapped.lists).copied());
+    let mut targets = targets(variables, &mapped.headers, &ignored)?;
+    for index in &mapped.lists {
+        let Some(variable) = find(variables, &mapped.headers[*index]) else {
+            continue;
+        };
+        targets.retain(|_, target| target.root().name != variable.name);
+        targets.insert(
+            *index,
+            Target {
+                variable,
+                list: None,
+            },
+        );
+    }
+    Ok(targets)
 }
 
 /// A manifest's cell without the apostrophe that protects it from spreadsheets.

@@ -58,6 +58,10 @@ impl<'a> FieldNames<'a> {
         names
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.own.is_empty()
+    }
+
     pub(super) fn contains(&self, header: &str) -> bool {
         if self.own.is_empty() {
             return false;

@@ -17,7 +17,7 @@ use super::reading::{Reading, TableReader};
 use super::series::repeated_in_array;
 use super::unused::{Extra, Unused, bits};
 use super::variables::{Kind, Variable, Variables};
-use super::{Packed, Row, Template, Values};
+use super::{Packed, Row, Table, Template, Values};
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, member};
 
 impl Template {
@@ -143,8 +143,19 @@ impl Template {
                 reader.read_sheet(&text, &mut budget, fuel)
             } else {
                 let mut rows = Packed::<Value>::default();
-                for row in content.and_then(Value::as_array).into_iter().flatten() {
-                    rows.push(row);
+                if let Some(Value::Array(items)) = content {
+                    let named = fields.items_of_scalars(items);
+                    for row in named.as_ref().and_then(Value::as_array).unwrap_or(items) {
+                        rows.push(row);
+                    }
+                } else {
+                    let message = "rows must be an array of objects, or an object with an array of one length for each column";
+                    let by_column = content.and_then(Table::rows_of_columns);
+                    for row in by_column
+                        .ok_or_else(|| vec![violation(&path, ViolationCode::Type, message)])?
+                    {
+                        rows.push(&row);
+                    }
                 }
                 reader.read_json(&rows, &mut budget, fuel)
             };
@@ -226,7 +237,7 @@ fn unused_fields(path: &str, message: String) -> Warning {
 }
 
 pub(super) fn is_table(value: &Value) -> bool {
-    value["csv"].is_string() || value["rows"].is_array()
+    value["csv"].is_string() || value["rows"].is_array() || value["rows"].is_object()
 }
 
 /// The lists among `variables`, each with its fields.

@@ -118,6 +118,8 @@ pub(super) struct Mapped {
     pub(super) replaced: BTreeSet<usize>,
     /// The columns that a mapping or an expression reads.
     pub(super) read: BTreeSet<usize>,
+    /// The appended names that fill a whole list.
+    pub(super) lists: BTreeSet<usize>,
 }
 
 impl Mapped {
@@ -134,6 +136,7 @@ impl Mapped {
             sources: BTreeMap::new(),
             replaced: BTreeSet::new(),
             read: BTreeSet::new(),
+            lists: BTreeSet::new(),
         };
         if options.is_plain() {
             return Ok(mapped);
@@ -162,12 +165,13 @@ impl Mapped {
                 .map(|target| target.path())
                 .or_else(|| fields.path_of(header))
         };
-        // Only JSON can fill a whole list.
+        // With a row per item, CSV fills a list by its fields.
+        let fills_lists = is_json || fields.is_empty();
         let filled_by = |header: &str| {
             scalar_of(header).or_else(|| {
                 Some(member(
                     "values",
-                    &find(variables, header).filter(|_| is_json)?.name,
+                    &find(variables, header).filter(|_| fills_lists)?.name,
                 ))
             })
         };
@@ -205,6 +209,9 @@ impl Mapped {
                 }
                 return Err(error);
             }
+            mapped
+                .lists
+                .extend((purpose == Purpose::List).then_some(index));
             filled.insert(target);
             mapped.headers.push(name.clone());
         }

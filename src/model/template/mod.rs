@@ -30,6 +30,7 @@ mod graphics_tests;
 mod groups;
 mod invalid_rows;
 mod item_columns;
+mod json_columns;
 mod json_rows;
 mod json_selection;
 mod links;

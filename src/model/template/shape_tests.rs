@@ -241,3 +241,40 @@ fn a_limit_applies_before_that_of_a_list() {
         "|T|L29999|29,999|L29998|29,998|"
     );
 }
+
+#[test]
+fn scalars_fill_a_list_with_one_required_field() {
+    let expected = json!([{"url": "http://a/1"}, {"url": "http://a/2"}]);
+    let split = json!({"photos": "{{ images|split(',') }}"});
+    for (rows, options) in [
+        ("name,images\nA,\"http://a/1, http://a/2,\"", &split),
+        (r#"{"images": "http://a/1,http://a/2"}"#, &split),
+        (r#"{"photos": ["http://a/1", "http://a/2"]}"#, &json!({})),
+    ] {
+        let mut values = read(rows, options)
+            .and_then(Reading::all_valid)
+            .unwrap()
+            .rows
+            .remove(0)
+            .values;
+        assert_eq!(shop().urls(&mut values).len(), 2, "{rows}");
+        assert_eq!(values["photos"], expected, "{rows}");
+    }
+}
+
+#[test]
+fn the_table_of_a_list_may_be_an_array_of_scalars() {
+    let values = json!({"photos": {"rows": ["http://a/1", "http://a/2"]}});
+    let read = shop().read_tables(&[values.as_object().unwrap()], &mut Vec::new());
+    let expected = json!([{"url": "http://a/1"}, {"url": "http://a/2"}]);
+    assert_eq!(read.unwrap()["photos"], expected);
+}
+
+#[test]
+fn a_list_takes_a_table_by_column() {
+    let bars = json!({"rows": {"label": ["A", "B"], "value": [1, 2]}});
+    assert_eq!(
+        shown("chart", &json!({"title": "T", "bars": bars})),
+        "|T|A|1|B|2|"
+    );
+}

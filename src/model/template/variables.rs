@@ -126,6 +126,27 @@ impl Variables {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
+    /// The items for an array of scalars, if these fields have only one, or one that is required. Blanks give none.
+    pub(super) fn items_of_scalars(&self, scalars: &[Value]) -> Option<Value> {
+        let mut required = self
+            .0
+            .iter()
+            .filter(|field| field.default.is_none() || self.0.len() == 1);
+        let field = required.next().filter(|_| required.next().is_none())?;
+        let is_scalar = |value: &Value| !value.is_object() && !value.is_array();
+        if scalars.is_empty() || scalars.len() > self.max_items() || !scalars.iter().all(is_scalar)
+        {
+            return None;
+        }
+        let values = scalars.iter().map(|value| {
+            value
+                .as_str()
+                .map_or_else(|| value.clone(), |text| text.trim().into())
+        });
+        let items = values.filter(|value| !value.is_null() && value != "");
+        Some(items.map(|value| json!({&field.name: value})).collect())
+    }
+
     pub(super) fn has_dates(&self) -> bool {
         self.0.iter().any(|variable| match &variable.kind {
             Kind::List(fields) => fields.has_dates(),
@@ -365,8 +386,10 @@ impl Kind {
             }
             (Self::Url, Value::String(text)) => notation::attachment(text).map(Value::from),
             (Self::List(_), Value::String(text)) if !exceeds_any_list(text) => {
-                serde_json::from_str(text).ok().filter(Value::is_array)
+                let list = serde_json::from_str(text).ok().filter(Value::is_array)?;
+                self.converted(&list).or(Some(list))
             }
+            (Self::List(fields), Value::Array(items)) => fields.items_of_scalars(items),
             _ => None,
         }
     }
