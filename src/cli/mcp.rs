@@ -10,6 +10,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use framelane_mcp::{ACCEPT, Backend, Call};
 use framelane_model::capability::SpeechUse;
+use framelane_model::template::Template;
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
@@ -212,6 +213,12 @@ impl Backend for Local {
                 Ok(ApiError(body)) => framelane_mcp::ApiError(body).into(),
                 Err(error) => error,
             })
+    }
+
+    fn table(&self, path: &str, sheet: Option<&str>) -> anyhow::Result<Value> {
+        let bytes = super::table_file::read(&self.resolve(Path::new(path))?, sheet)?;
+        let (table, _) = Template::table_value("rows", &bytes).map_err(super::values::invalid)?;
+        Ok(table)
     }
 
     fn list(&self, path: &str) -> Option<Value> {

@@ -41,6 +41,7 @@ mod progress;
 mod render;
 mod serve;
 mod speak;
+mod table_file;
 mod task;
 mod transcribe;
 mod validate;

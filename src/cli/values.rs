@@ -16,7 +16,7 @@ use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, Warni
 /// Values of a template's variables.
 #[derive(Debug, Args)]
 pub(super) struct ValueFlags {
-    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV or JSON with `days=@prices.csv`.
+    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV, .xlsx or JSON with `days=@prices.csv`.
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     set: Vec<(String, String)>,
     /// JSON file with the values of template variables. Paths in it are relative to it; `--set` overrides it.
@@ -37,6 +37,9 @@ pub(super) struct ValueFlags {
     /// The key of the rows in a JSON file with several arrays, such as `data.products`. With `LIST=` before it, it applies to that list's file.
     #[arg(long, value_name = "KEY")]
     rows_at: Vec<String>,
+    /// The sheet of an .xlsx file. Default: the first visible one with data. With `LIST=` before it, it applies to that list's file.
+    #[arg(long, value_name = "NAME")]
+    sheet: Vec<String>,
 }
 
 /// What the options of a table apply to unless they name a list.
@@ -53,6 +56,7 @@ pub(super) struct TableFlags<'a> {
     pub(super) order_by: Option<&'a str>,
     pub(super) limit: Option<usize>,
     pub(super) rows_at: Option<&'a str>,
+    pub(super) sheet: Option<&'a str>,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
@@ -162,8 +166,7 @@ fn read_list(
     flags: &TableFlags<'_>,
     shared: &Values,
 ) -> anyhow::Result<(Values, UnfilledFields)> {
-    let bytes =
-        std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))?;
+    let bytes = super::table_file::read(file, flags.sheet)?;
     let directory = std::path::absolute(file)?
         .with_file_name("")
         .canonicalize()?;
@@ -197,6 +200,7 @@ impl ValueFlags {
             && self.order_by.is_empty()
             && self.limit.is_empty()
             && self.rows_at.is_empty()
+            && self.sheet.is_empty()
     }
 
     /// The file of `--values`.
@@ -242,6 +246,7 @@ impl ValueFlags {
                 .rev()
                 .find_map(own)
                 .and_then(|count| count.parse().ok()),
+            sheet: self.sheet.iter().rev().find_map(own),
             rows_at: self.rows_at.iter().rev().find_map(own),
         }
     }
@@ -312,8 +317,12 @@ impl ValueFlags {
         anyhow::ensure!(
             unused.condition.is_none()
                 && unused.limit.is_none()
-                && unused.order_by.or(unused.rows_at).is_none(),
-            "--where, --order-by, --limit and --rows-at need a list that is read with --set LIST=@FILE"
+                && unused
+                    .order_by
+                    .or(unused.rows_at)
+                    .or(unused.sheet)
+                    .is_none(),
+            "--where, --order-by, --limit, --sheet and --rows-at need a list that is read with --set LIST=@FILE"
         );
         if let Some(name) = unused.columns.keys().next() {
             anyhow::bail!(

@@ -104,6 +104,8 @@ pub(super) enum Accepts {
     OptionalJson,
     /// JSON or CSV, with a higher limit.
     Rows,
+    /// Any bytes, with the same limit.
+    Workbook,
 }
 
 /// A body that is declared as JSON, or as CSV where that is accepted, and not too large. Its syntax and meaning are checked by
@@ -170,7 +172,8 @@ impl JsonBody {
         accepts: Accepts,
     ) -> Result<Self, ApiError> {
         let limit = edge.config().limits.body_bytes;
-        let limit = if accepts == Accepts::Rows {
+        let is_table = matches!(accepts, Accepts::Rows | Accepts::Workbook);
+        let limit = if is_table {
             limit.max(BATCH_BYTES)
         } else {
             limit
@@ -186,6 +189,7 @@ impl JsonBody {
             );
         let is_json = essence == "application/json"
             || essence.starts_with("application/") && essence.ends_with("+json");
+        let is_accepted = is_json || is_csv || accepts == Accepts::Workbook;
         let declared = parts
             .headers
             .get(header::CONTENT_LENGTH)
@@ -207,7 +211,7 @@ impl JsonBody {
         }
         // A body of another type is refused without being read, unless its size alone is
         // reason enough.
-        if declared.is_some_and(|length| length > 0) && !is_json && !is_csv {
+        if declared.is_some_and(|length| length > 0) && !is_accepted {
             return Err(unsupported());
         }
         let workspace = match access::client(edge, parts) {
@@ -218,7 +222,7 @@ impl JsonBody {
             |_| ApiError::new(Code::RequestTimeout, "Timed out reading the request body.");
         let mut deadline = Instant::now() + BODY_DEADLINE;
         let reserving = edge.body_memory.take(&workspace, declared.unwrap_or(limit));
-        let memory = if accepts == Accepts::Rows {
+        let memory = if is_table {
             let memory = timeout(BATCH_WAIT, reserving).await;
             deadline = Instant::now() + BODY_DEADLINE;
             memory
@@ -232,7 +236,7 @@ impl JsonBody {
         let memory = memory.filter(|_| bytes.len() > SMALL);
         if bytes.is_empty() && accepts == Accepts::OptionalJson {
             bytes.extend(b"{}");
-        } else if !is_json && !is_csv {
+        } else if !is_accepted {
             return Err(unsupported());
         }
         let charset = parts.headers.get(header::CONTENT_TYPE).and_then(|value| {

@@ -64,6 +64,7 @@ mod timestamp;
 mod unread;
 mod uploads;
 mod webhooks;
+mod workbooks;
 mod workspace;
 mod write_probe;
 

@@ -79,6 +79,7 @@ fn client_routes(edge: &Edge) -> OpenApiRouter<Edge> {
         .route("/v1/tasks/super-resolution", post(tasks::unsupported))
         .merge(offloaded)
         .routes(routes!(batches::read::read, batches::stop::cancel))
+        .routes(routes!(crate::workbooks::to_csv))
         .routes(routes!(batches::rows::rows))
         .routes(routes!(batches::rows::manifest))
         .routes(routes!(batches::archive::download))

@@ -20,6 +20,9 @@ static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
             declare_open(&mut tool["inputSchema"]);
         }
         for tool in tools.iter_mut().filter(|_| !has_files) {
+            for name in ["rows_file", "sheet"] {
+                crate::tools::take(&mut tool["inputSchema"]["properties"], name);
+            }
             if let Value::Object(properties) = &mut tool["inputSchema"]["properties"]
                 && properties.shift_remove("output_path").is_some()
             {
@@ -184,7 +187,10 @@ fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<Media<'a>
     // A scalar is the only required field of its item.
     let declaration = match required.next() {
         Some((_, field))
-            if value.is_string() && !value.as_str().is_some_and(|text| text.starts_with('[')) =>
+            if value.is_string()
+                && !value
+                    .as_str()
+                    .is_some_and(|text| text.starts_with(['[', '@'])) =>
         {
             field
         }

@@ -64,6 +64,14 @@ pub trait Backend: Send + Sync + 'static {
         tool
     }
 
+    /// The local CSV file, or the `sheet` of the workbook, at `path`, as the value of a list or of a batch's rows.
+    ///
+    /// # Errors
+    /// It cannot be read.
+    fn table(&self, _path: &str, _sheet: Option<&str>) -> anyhow::Result<Value> {
+        anyhow::bail!("this server has no local files")
+    }
+
     /// The entries of the local directory `path`. `None`: it is no such directory.
     fn list(&self, _path: &str) -> Option<Value> {
         None

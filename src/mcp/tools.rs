@@ -60,6 +60,7 @@ pub(crate) async fn run<B: Backend>(
         for url in urls {
             upload(api, url, |_| true).await?;
         }
+        read_tables(api, &mut arguments, &variables)?;
     }
     Ok(text(match tool {
         "get_capabilities" => match arguments["section"]
@@ -146,6 +147,24 @@ pub(crate) async fn run<B: Backend>(
             &STATE,
         ),
     }))
+}
+
+/// Replaces `rows_file`, and each list's value of the form `@FILE`, with that file's table.
+fn read_tables(api: &impl Backend, arguments: &mut Value, variables: &Value) -> anyhow::Result<()> {
+    let sheet = take(arguments, "sheet");
+    if let Some(path) = take(arguments, "rows_file").as_str() {
+        ensure!(arguments["rows"].is_null(), "give either rows or rows_file");
+        let table = api.table(path, sheet.as_str())?;
+        arguments["rows"] = table.get("rows").cloned().unwrap_or(table);
+    }
+    let values = arguments.get_mut("values").and_then(Value::as_object_mut);
+    for (name, value) in values.into_iter().flatten() {
+        let path = value.as_str().and_then(|text| text.strip_prefix('@'));
+        if let Some(path) = path.filter(|_| variables[name]["type"] == "list") {
+            *value = api.table(path, sheet.as_str())?;
+        }
+    }
+    Ok(())
 }
 
 /// Uploads the files of a media field or value that are allowed: itself, or those that its expression chooses between.

@@ -12,7 +12,7 @@ const FULL_COLORS: u8 = 90;
 const JPEG_SIDE: u32 = 65_500;
 /// What of this file changes the bytes of a render.
 #[cfg(feature = "gst")]
-pub(super) const REVISION: &str = "jpeg turbo 3, png 2, in segments";
+pub(super) const REVISION: &str = "jpeg turbo 3, png 3, in segments";
 
 /// Premultiplied RGBA as PNG, transparency kept. What is made in a hurry is larger.
 ///

@@ -1,7 +1,9 @@
-"""A dry run of an export with three computed columns, against the same file cleaned by a script."""
+"""Dry runs of an export with three computed columns, and of a workbook, against the same values as clean CSV."""
 
+import io
 import json
 import re
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import median
@@ -21,7 +23,7 @@ COLUMNS = [
     "moments.1.photo={{ images|split(' ')|first }}",
 ]
 # A binary, its rows and their `columns`.
-Side = tuple[Path, str, list[str]]
+Side = tuple[Path, str | bytes, list[str]]
 
 
 def files() -> tuple[str, str]:
@@ -34,7 +36,33 @@ def files() -> tuple[str, str]:
     return "\n".join(export), "\n".join(cleaned)
 
 
-def dry_run(media: Path, binary: Path, rows: str, columns: list[str]) -> tuple[float, float]:
+def workbook(csv: str) -> bytes:
+    """With shared strings, as Excel writes them."""
+    strings: dict[str, int] = {}
+
+    def cell(text: str) -> str:
+        if text[0].isdigit():
+            return f"<c><v>{text}</v></c>"
+        return f'<c t="s"><v>{strings.setdefault(text, len(strings))}</v></c>'
+
+    rows = "".join(f"<row>{''.join(map(cell, line.split(',')))}</row>" for line in csv.splitlines())
+    kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+    link = '<Relationships><Relationship Id="a" Type="{}/{}" Target="{}"/></Relationships>'
+    parts = {
+        "_rels/.rels": link.format(kinds, "officeDocument", "xl/workbook.xml"),
+        "xl/_rels/workbook.xml.rels": link.format(kinds, "worksheet", "worksheets/a.xml"),
+        "xl/workbook.xml": f'<workbook xmlns:r="{kinds}"><sheets><sheet name="A" r:id="a"/></sheets></workbook>',
+        "xl/worksheets/a.xml": f"<worksheet><sheetData>{rows}</sheetData></worksheet>",
+        "xl/sharedStrings.xml": f"<sst>{''.join(f'<si><t>{text}</t></si>' for text in strings)}</sst>",
+    }
+    file = io.BytesIO()
+    with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, content in parts.items():
+            archive.writestr(name, content)
+    return file.getvalue()
+
+
+def dry_run(media: Path, binary: Path, rows: str | bytes, columns: list[str]) -> tuple[float, float]:
     """The CPU seconds, and the peak RSS of a new server in MiB."""
     template = json.loads(TEMPLATE.read_text().replace("media/", "https://example.com/"))
     with serve(binary, media) as server:
@@ -42,7 +70,11 @@ def dry_run(media: Path, binary: Path, rows: str, columns: list[str]) -> tuple[f
         query = urlencode({"project_id": project["id"], "dry_run": "true", "column": columns}, doseq=True)
         process = Path(f"/proc/{server.pid}")
         before = server.processes()[process]
-        result = json.loads(server.request(f"/v1/batches?{query}", rows.encode(), "text/csv"))
+        if isinstance(rows, bytes):
+            csv = server.request("/v1/workbooks/csv", rows, "application/octet-stream")
+        else:
+            csv = rows.encode()
+        result = json.loads(server.request(f"/v1/batches?{query}", csv, "text/csv"))
         cpu = server.processes()[process] - before
         peak = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0]) / 1024
     if not result["valid"] or result["row_count"] != ROWS:
@@ -68,6 +100,7 @@ def measure(binary: Path, media: Path, pairs: int, former: Path | None) -> bool:
     export, cleaned = files()
     plain: Side = (binary, cleaned, [])
     results = [compare("Computed / cleaned", [(binary, export, COLUMNS), plain], media, pairs, MAX_RATIO)]
+    results.append(compare("Workbook / CSV", [(binary, workbook(cleaned), []), plain], media, pairs, MAX_RATIO))
     if former:
         sides: list[Side] = [plain, (former, cleaned, [])]
         results.append(compare("Cleaned / former build", sides, media, pairs, MAX_FORMER_RATIO))

@@ -382,3 +382,30 @@ async fn a_message_names_the_other_row_as_the_spreadsheet_does() -> Result<()> {
     );
     Ok(())
 }
+
+#[tokio::test]
+async fn rows_come_from_a_workbook_or_standard_input_but_not_from_a_url() -> Result<()> {
+    let shape = json!({"type": "shape", "shape": "rectangle", "duration": 1});
+    let directory = Directory::new(json!({}), json!([shape])).await?;
+    let workbook = directory.file("people.xlsx");
+    fs::write(&workbook, include_bytes!("../fixtures/people.xlsx"))?;
+    for (arguments, message) in [
+        ("people.xlsx", "2 rendered"),
+        ("people.xlsx --sheet Early", r#""People", "Late""#),
+        ("https://example.com/rows.csv", "curl -fsSL URL |"),
+    ] {
+        let arguments = format!("batch template.json {arguments} -o out");
+        directory.expect(&arguments, &json!([]), message).await?;
+    }
+    let piped = Command::new(directory.turn.bench.binary())
+        .args("batch template.json - --sheet Late -o piped".split(' '))
+        .current_dir(directory.turn.bench.scratch())
+        .env("FRAMELANE_URL", directory.server.api()?.edge())
+        .stdin(fs::File::open(workbook)?)
+        .output()
+        .await?;
+    for file in ["out/Ana.png", "out/Bo.png", "piped/Cy.png"] {
+        ensure!(directory.file(file).try_exists()?, "{file}: {piped:?}");
+    }
+    Ok(())
+}

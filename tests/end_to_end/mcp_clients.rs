@@ -117,6 +117,32 @@ async fn stdio_shows_a_transparent_gif_at_home_and_cleans_up_on_sigterm() -> Res
     assert_eq!(listing["isError"], false, "{listing}");
     assert!(listing["content"][0]["text"].to_string().contains("a.gif"));
 
+    std::fs::write(
+        turn.bench.file("people.xlsx"),
+        include_bytes!("../fixtures/people.xlsx"),
+    )?;
+    let composition = json!({"width": 16, "height": 16, "output_format": "png", "output_filename": "{{name}}",
+        "variables": {"name": {"type": "text", "example": "Di"}}, "elements": [{"type": "shape", "shape": "rectangle", "duration": 1}]});
+    let saved = call(
+        "tools/call",
+        json!({"name": "create_project", "arguments": {"name": "People", "render_request": composition}}),
+    )
+    .await?;
+    let text = |result: &Value| {
+        serde_json::from_str::<Value>(result["content"][0]["text"].as_str().unwrap_or_default())
+    };
+    let arguments = json!({"project_id": text(&saved).context(saved.to_string())?["id"], "rows_file": "~/people.xlsx"});
+    let batch = call(
+        "tools/call",
+        json!({"name": "render_project", "arguments": arguments}),
+    )
+    .await?;
+    assert_eq!(
+        text(&batch).context(batch.to_string())?["rows"]["total"],
+        2,
+        "{batch}"
+    );
+
     assert_ne!(temporary.path().read_dir()?.count(), 0);
     Command::new("sh")
         .args(["-c", &format!("kill {}", child.id().context("no process")?)])

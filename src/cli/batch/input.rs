@@ -323,9 +323,8 @@ fn read_rows(
     template: &Template,
     shared: &Values,
 ) -> anyhow::Result<Reading<Vec<Row>>> {
-    let bytes = std::fs::read(&call.rows)
-        .with_context(|| format!("failed to read `{}`", call.rows.display()))?;
     let flags = call.values.table(template, None, MainTable::BatchRows);
+    let bytes = crate::cli::table_file::read(&call.rows, flags.sheet)?;
     let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
     options.condition = flags.condition;
     options.order_by = flags.order_by.map(str::to_owned);

@@ -26,7 +26,7 @@ const MANIFEST: &str = "manifest.csv";
 pub(super) struct BatchCall {
     /// Template JSON file. Media fields may be paths relative to it.
     template: PathBuf,
-    /// CSV file, JSON Lines, or JSON with an array of objects. Paths in it must be inside its directory.
+    /// CSV or .xlsx file, JSON Lines, or JSON with an array of objects; `-` reads standard input. Paths in it must be inside its directory.
     rows: PathBuf,
     /// Directory for the outputs and manifest.csv. A rerun skips finished rows that have not changed.
     #[arg(short, long, value_name = "DIR", required_unless_present_any = ["dry_run", "proof"])]

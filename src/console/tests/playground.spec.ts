@@ -280,6 +280,9 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
   await drop(`Ana;${MARKUP}`);
   await expect(page.getByRole("dialog")).toContainText('row 2: unknown option "<img');
   await page.getByRole("button", { name: "Close" }).click();
+  await page.locator("[type=file]").setInputFiles("../../tests/fixtures/people.xlsx");
+  await button(page, "Start 2 renders").waitFor();
+  await page.getByRole("button", { name: "Close" }).click();
   await drop(`${MARKUP};blue\nBo;`);
   await page.getByRole("button", { name: "Start 2 renders" }).click();
   await expect(page.getByRole("status")).toHaveText("completed 2 of 2 completed");

@@ -57,6 +57,15 @@ pub(super) fn find_header<'a>(
     Some((text, delimiter, main.map_or(header, |(_, next)| next)))
 }
 
+/// A column's name in a spreadsheet: `A` for 0, and `AA` for 26.
+pub(super) fn column_letters(index: usize) -> String {
+    let letter = char::from(b'A' + u8::try_from(index % 26).unwrap_or(0));
+    match (index / 26).checked_sub(1) {
+        Some(before) => format!("{}{letter}", column_letters(before)),
+        None => letter.to_string(),
+    }
+}
+
 /// The number of rows below `header`, and the header of another table, if one follows the first empty line.
 /// `numeric` has the columns that fill a number, in which a word is no value.
 pub(super) fn next_header(

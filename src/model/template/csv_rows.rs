@@ -24,7 +24,7 @@ use super::series::{repeated_in_sheet, skip_footer};
 use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
-use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values};
+use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values, is_workbook};
 use crate::charset;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
@@ -398,6 +398,9 @@ pub(super) fn decode(
     bytes: &[u8],
     charset: Option<&str>,
 ) -> Result<(String, Vec<Warning>), String> {
+    if is_workbook(bytes) {
+        return Err("the file is a workbook, not CSV text: convert it with POST /v1/workbooks/csv, or export it as CSV".to_owned());
+    }
     let decoded = match charset {
         Some(label) => {
             let encoding = encoding_rs::Encoding::for_label(label.as_bytes())
@@ -407,6 +410,13 @@ pub(super) fn decode(
         None => charset::decode(bytes),
     };
     let decoded = decoded.ok_or("the file is not CSV text: export the spreadsheet as CSV")?;
+    let start = format!("{:.16}", decoded.text.trim_start()).to_ascii_lowercase();
+    if ["<?xml", "<rss", "<feed ", "<!doctype", "<html"]
+        .iter()
+        .any(|tag| start.starts_with(tag))
+    {
+        return Err("the file is XML or HTML, not a table: convert a feed to JSON or CSV first, as with `yq -p xml -o json`".to_owned());
+    }
     if let Some(line) = decoded.damaged_line {
         return Err(format!(
             "line {line} has bytes that are invalid in the file's encoding: set charset, or save it as UTF-8"

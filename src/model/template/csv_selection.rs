@@ -6,7 +6,7 @@ use csv::StringRecord;
 use serde_json::Value;
 
 use super::cells::Column;
-use super::csv_records::Record;
+use super::csv_records::{Record, column_letters};
 use super::expression::{InputRow, printed};
 use super::fields::violation;
 use super::formulas::{Formulas, Fuel, Verdict};
@@ -98,13 +98,14 @@ impl Selector<'_> {
     fn judge(&mut self, number: usize, cells: &StringRecord) -> Result<Verdict, Vec<Violation>> {
         let message = if is_unclosed(cells) {
             "a quoted cell has no closing quote".to_owned()
-        } else if cells
+        } else if let Some(extra) = cells
             .iter()
             .skip(self.named)
-            .any(|cell| !cell.trim().is_empty())
+            .position(|cell| !cell.trim().is_empty())
         {
             format!(
-                "it has more cells than the header: put quotes around cells that contain {:?}",
+                "it has more cells than the header: give column {} a header, or put quotes around cells that contain {:?}",
+                column_letters(self.named + extra),
                 char::from(self.delimiter)
             )
         } else if self.formulas.is_empty() {

@@ -68,6 +68,7 @@ mod unused;
 #[cfg(test)]
 mod value_tests;
 mod variables;
+mod workbook;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -99,6 +100,8 @@ pub use table::{Row, Table, manifest_line};
 pub use triage::{Refusal, Triage};
 #[doc(hidden)]
 pub use unused::row_index;
+#[doc(hidden)]
+pub use workbook::{SheetCsv, WorkbookError, is_workbook, workbook_to_csv};
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;

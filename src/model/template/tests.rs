@@ -414,7 +414,7 @@ fn csv_that_could_be_misread_is_rejected() {
         ("first_name,prize\nA,1", "rows", "did you mean \"price\""),
         ("price,slides.1.captoin\n1,A", "rows", "slides.1.caption"),
         ("price,Price\n1,2", "rows", "same variable"),
-        ("price,first_name,,\n5,Doe, Jane,", "rows[0]", "more cells"),
+        ("price,first_name,,\n5,Doe, Jane,", "rows[0]", "column C"),
         (
             "first_name\tprice\nA\t1,234\nB\t12.5\nC\t1,5",
             "rows[0].price",

@@ -67,8 +67,16 @@ export function firstText({ variables }: Composition, values?: Values | null): s
   return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
 }
 
+/** Whether it is CSV, or a workbook that becomes CSV. */
 export function isCsv(file: File): boolean {
-  return /\.[ct]sv$/i.test(file.name);
+  return /\.([ct]sv|xlsx)$/i.test(file.name);
+}
+
+/** The file itself, or the first sheet of a workbook. */
+async function converted(file: File): Promise<File> {
+  if (!/\.xlsx$/i.test(file.name)) return file;
+  const response = await send("POST", "v1/workbooks/csv", file, { accept: "text/csv" });
+  return new File([await response.blob()], file.name.replace(/xlsx$/i, "csv"));
 }
 
 const uploads = new WeakMap<File, Promise<string>>();
@@ -105,12 +113,13 @@ export function finderOf(files: File[]): (name: string) => File | undefined {
 
 /** Uploads what the cells of `url` variables name, from `files` or else from the examples. */
 export async function withMedia(
-  csv: File,
+  table: File,
   files: File[],
   template: Composition,
   onProgress: OnProgress,
   mapping: Mapping = {},
 ): Promise<Rows> {
+  const csv = await converted(table);
   const original = await readSheet(csv, template.variables ?? {});
   const renamed = original.header.flatMap(({ start, end, isQuoted }, column) =>
     column in mapping

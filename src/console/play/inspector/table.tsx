@@ -33,7 +33,7 @@ export function TableImport({ name, variable, onChange }: TableImportProps): JSX
   async function load(files: File[]): Promise<void> {
     setResult({});
     const csv = files.findLast(isCsv);
-    if (!csv) throw new Error("Choose a CSV file, together with any media that it names.");
+    if (!csv) throw new Error("Choose a CSV or .xlsx file, together with any media that it names.");
     setCurrent(csv.name);
     const media = files.filter((file) => file !== csv);
     const rows = await withMedia(csv, media, { variables: { [name]: variable } }, setCurrent);

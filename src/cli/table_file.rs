@@ -1,0 +1,38 @@
+//! The file of a batch's rows or of a list: CSV, JSON or a workbook, from a path or from standard input.
+
+use std::io::Read as _;
+use std::path::Path;
+
+use anyhow::{Context as _, ensure};
+use framelane_model::template::{is_workbook, workbook_to_csv};
+
+/// Its bytes, or those of a workbook's `sheet` as CSV.
+pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> {
+    let name = file.to_string_lossy();
+    ensure!(
+        !name.starts_with("http://") && !name.starts_with("https://"),
+        "rows are not downloaded; pipe them in with `curl -fsSL URL |`, and give `-` as the file"
+    );
+    let failed = || format!("failed to read `{name}`");
+    let mut bytes = Vec::new();
+    if name == "-" {
+        std::io::stdin()
+            .read_to_end(&mut bytes)
+            .with_context(failed)?;
+    } else {
+        bytes = std::fs::read(file).with_context(failed)?;
+    }
+    if !is_workbook(&bytes) {
+        ensure!(sheet.is_none(), "--sheet: `{name}` is not a workbook");
+        return Ok(bytes);
+    }
+    let csv = workbook_to_csv(&bytes, sheet).with_context(failed)?;
+    if sheet.is_none() && !csv.others.is_empty() {
+        errln!(
+            "reading the sheet {:?}; --sheet chooses one of {:?}",
+            csv.name,
+            csv.others
+        );
+    }
+    Ok(csv.text.into_bytes())
+}
