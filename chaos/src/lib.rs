@@ -42,6 +42,7 @@ pub mod fake_clock;
 #[doc(hidden)]
 pub mod fixture;
 pub mod history;
+pub mod hosts;
 pub mod latencies;
 pub mod lossy_disk;
 pub mod measure;

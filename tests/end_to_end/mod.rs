@@ -66,6 +66,7 @@ mod remote_cli;
 mod render_nodes;
 mod repeats;
 mod responses;
+mod rollout;
 mod scenes;
 mod service;
 mod single_server;

@@ -44,6 +44,8 @@ pub(super) fn configuration(cluster: &str, election: Range<u64>, timing: Timing)
         election_timeout_min: scaled(Duration::from_millis(election.start)),
         election_timeout_max: scaled(Duration::from_millis(election.end)),
         install_snapshot_timeout: ANY_CHUNK,
+        // `election` enables the timer.
+        enable_elect: false,
         // `compaction` triggers snapshots and purges.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,

@@ -2,7 +2,8 @@
 //! deletes.
 //!
 //! openraft 0.9 cannot hand leadership over. So the leader sends nothing until another member leads, as if it were
-//! cut off from the others.
+//! cut off from the others. A member that restarts does the same until a peer has reached it, because its address
+//! may have changed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,9 +36,28 @@ pub(super) struct Handover(Arc<Progress>);
 struct Progress {
     is_possible: AtomicBool,
     is_silent: AtomicBool,
+    abstains: AtomicBool,
+    is_unreached: AtomicBool,
 }
 
 impl Handover {
+    /// For a member that is starting, which no peer has reached yet.
+    pub(super) fn unreached() -> Self {
+        Self(Arc::new(Progress {
+            is_unreached: AtomicBool::new(true),
+            ..Progress::default()
+        }))
+    }
+
+    /// Stops waiting for a peer's request.
+    pub(super) fn set_reached(&self) {
+        self.0.is_unreached.store(false, Ordering::Relaxed);
+    }
+
+    fn is_unreached(&self) -> bool {
+        self.0.is_unreached.load(Ordering::Relaxed)
+    }
+
     /// Whether this member makes room once its disk is full, or does so now.
     pub(super) fn is_possible(&self) -> bool {
         self.0.is_possible.load(Ordering::Relaxed)
@@ -45,7 +65,16 @@ impl Handover {
 
     /// Whether this member sends nothing to the others, so that one of them stands for election.
     pub(super) fn is_silent(&self) -> bool {
-        self.0.is_silent.load(Ordering::Relaxed)
+        self.0.is_silent.load(Ordering::Relaxed) || self.is_unreached()
+    }
+
+    /// Whether this member leaves elections to the others.
+    pub(super) fn abstains(&self) -> bool {
+        self.0.abstains.load(Ordering::Relaxed) || self.is_unreached()
+    }
+
+    fn set_abstains(&self, abstains: bool) {
+        self.0.abstains.store(abstains, Ordering::Relaxed);
     }
 
     fn set_possible(&self, is_possible: bool) {
@@ -68,7 +97,7 @@ pub(super) async fn run(raft: Raft, reserve: Arc<Reserve>, handover: Handover, t
         }
         let since = made_room.map(|at| at.elapsed());
         if !is_full || since >= Some(timing.scale(ABSTAINS)) {
-            raft.runtime_config().elect(true);
+            handover.set_abstains(false);
         }
         let mut metrics = raft.metrics();
         let is_possible = {
@@ -83,7 +112,7 @@ pub(super) async fn run(raft: Raft, reserve: Arc<Reserve>, handover: Handover, t
         }
         tracing::warn!("transferring leadership: this coordinator's disk is full");
         made_room = Some(Instant::now());
-        raft.runtime_config().elect(false);
+        handover.set_abstains(true);
         handover.set_silent(true);
         let succeeded = metrics.wait_for(|metrics| metrics.state != ServerState::Leader);
         let succeeded = timeout(timing.scale(ELECTION), succeeded).await.is_ok();

@@ -23,7 +23,8 @@ use super::snapshot::{Covered, Records, Snapshots};
 use super::state_machine::{Published, StateMachine};
 use super::writer::SNAPSHOT;
 use super::{
-    Peers, Raft, RaftMetrics, RecentEntries, Reserve, StoreError, compaction, leadership, wire,
+    Peers, Raft, RaftMetrics, RecentEntries, Reserve, StoreError, compaction, election, leadership,
+    wire,
 };
 use crate::codec::CodecError;
 use crate::command::{Outcome, Stamped};
@@ -72,7 +73,7 @@ pub(crate) struct Member {
     cluster_id: String,
     pub(super) raft: Raft,
     pub(crate) timing: Timing,
-    peers: Peers,
+    peers: Arc<Peers>,
     /// Where others reach it; `None`: nobody does.
     pub(super) advertise: Option<String>,
     state: watch::Receiver<Arc<State>>,
@@ -155,7 +156,7 @@ impl Member {
             .as_ref()
             .map_or_else(Timing::default, |link| link.timing());
         let config = configuration(&options.cluster_id, ELECTION, timing).validate();
-        let handover = Handover::default();
+        let handover = Handover::unreached();
         let covered = machine.covered();
         let raft = start_core(
             options.id.0,
@@ -214,7 +215,17 @@ impl Member {
             log,
         } = parts;
         let (leadership_sender, leadership) = watch::channel(Leadership::Other);
+        if !leadership::may_have_successor(&raft.metrics().borrow()) {
+            handover.set_reached();
+        }
+        let peers = Arc::new(peers);
         let mut tasks = vec![
+            tokio::spawn(election::run(
+                raft.clone(),
+                Arc::clone(&peers),
+                handover.clone(),
+                timing,
+            )),
             tokio::spawn(leadership::follow(
                 raft.metrics(),
                 handover.clone(),
@@ -418,7 +429,11 @@ impl Member {
         call: MemberCall,
         body: &[u8],
     ) -> Result<Option<Vec<u8>>, CodecError> {
-        wire::answer(&self.raft, call, body).await
+        // Only other members send these.
+        if matches!(call, MemberCall::Append | MemberCall::Vote) {
+            self.handover.set_reached();
+        }
+        wire::answer(&self.raft, call, body, self.timing).await
     }
 
     /// The voters of the group, as far as they answer in time. All are asked at once, and none

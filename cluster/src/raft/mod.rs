@@ -6,6 +6,7 @@ mod config;
 mod covered_log;
 mod disk;
 mod durable_file;
+mod election;
 mod entry;
 mod handover;
 mod leadership;

@@ -19,6 +19,7 @@ use serde::de::DeserializeOwned;
 
 use super::TypeConfig;
 use super::config::chunk_timeout;
+use super::election;
 use super::handover::Handover;
 use super::wire::{Append, Appended, Fault, Installed, Voted};
 use crate::coordinator::{LinkError, MachineClock, MemberCall, MemberLink, Recipient, Voter, ask};
@@ -62,6 +63,23 @@ impl Peers {
             }
             #[cfg(test)]
             Self::Simulated(voters) => voters.voter(id).await,
+        }
+    }
+
+    /// Whether another voter responds to a pre-vote, and does not object.
+    pub(super) async fn consents(&self, id: u64, address: &str) -> bool {
+        match self {
+            Self::Linked(_, None) => false,
+            Self::Linked(_, Some(link)) => {
+                let node = Some(NodeId(id));
+                let to = Recipient { address, node };
+                let limit = link.timing().scale(election::CANVASS);
+                let request = election::pre_vote();
+                let voted = ask::<Voted>(&**link, to, MemberCall::Vote, &request, limit).await;
+                matches!(voted, Ok(Ok(_)))
+            }
+            #[cfg(test)]
+            Self::Simulated(voters) => voters.consents(id).await,
         }
     }
 }
@@ -152,6 +170,7 @@ impl RaftNetwork<TypeConfig> for Link {
                 RPCError::RemoteError(RemoteError::new(self.target, RaftError::APIError(error)))
             }
             Fault::Stopped(reason) => failed(&reason),
+            Fault::HasLeader => failed(&fault),
         })
     }
 

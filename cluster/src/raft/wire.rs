@@ -8,9 +8,9 @@ use openraft::raft::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Raft, RaftLogId, RaftVote, TypeConfig, entry};
+use super::{Raft, RaftLogId, RaftVote, TypeConfig, election, entry};
 use crate::codec::{self, CodecError};
-use crate::coordinator::MemberCall;
+use crate::coordinator::{MemberCall, Timing};
 
 /// An [`AppendEntriesRequest`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -53,6 +53,8 @@ pub(super) enum Fault {
     Snapshot(InstallSnapshotError),
     /// Its core has stopped.
     Stopped(String),
+    /// It objects to a pre-vote. Builds without this variant request none.
+    HasLeader,
 }
 
 pub(super) type Appended = Result<AppendEntriesResponse<u64>, Fault>;
@@ -68,6 +70,7 @@ pub(super) async fn answer(
     raft: &Raft,
     call: MemberCall,
     body: &[u8],
+    timing: Timing,
 ) -> Result<Option<Vec<u8>>, CodecError> {
     let answer = match call {
         MemberCall::Append => {
@@ -80,7 +83,14 @@ pub(super) async fn answer(
         }
         MemberCall::Vote => {
             let request: VoteRequest<u64> = codec::decode(body)?;
-            let voted: Voted = raft.vote(request).await.map_err(|error| stopped(&error));
+            let is_pre_vote = request == election::pre_vote();
+            let objects = is_pre_vote && election::has_leader(raft, timing).await == Ok(true);
+            let voted: Voted = if objects {
+                Err(Fault::HasLeader)
+            } else {
+                let voted = election::vote(raft, request, timing).await;
+                voted.map_err(|error| stopped(&error))
+            };
             codec::encode(&voted)?
         }
         MemberCall::Snapshot => {

@@ -20,6 +20,8 @@ spec:
   replicas: 3
   serviceName: framelane-coordinator
   podManagementPolicy: Parallel
+  # Paces a rollout. Peers reach a new pod only once its old address has expired: keep this above the DNS TTL (30 s).
+  minReadySeconds: 45
   selector:
     matchLabels: { app: framelane, role: coordinator }
   template:

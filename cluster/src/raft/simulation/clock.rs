@@ -81,6 +81,12 @@ impl SimulatedVoters {
         let asked = link.ask(|| known(world, id)).await;
         asked.unwrap_or_default()
     }
+
+    /// Whether a voter consents to an election.
+    pub(in crate::raft) async fn consents(&self, id: u64) -> bool {
+        let skips_pre_vote = self.0.world.is_previous_build(self.0.member);
+        skips_pre_vote || Link::new(self.0.clone(), id).pre_vote().await
+    }
 }
 
 fn known(world: &World, id: u64) -> Voter {

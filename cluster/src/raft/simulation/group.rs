@@ -20,6 +20,7 @@ use crate::model::{LogTime, NodeId};
 use crate::raft::Raft;
 use crate::raft::config::configuration;
 use crate::raft::covered_log::CoveredLog;
+use crate::raft::handover::Handover;
 use crate::raft::member::{Member, Parts};
 use crate::raft::network::Peers;
 use crate::raft::outgoing::start_core;
@@ -156,7 +157,14 @@ impl Group {
         let covered_log = CoveredLog::new(log.clone(), covered.clone());
         let machine = WatchedMachine::new(life.clone(), machine);
         let network = SimulatedNetwork(life.clone());
+        let handover = if self.world.is_previous_build(id) {
+            Handover::default()
+        } else {
+            Handover::unreached()
+        };
+        self.world.lock().handovers.insert(id, handover.clone());
         let raft = start_core(id, self.config()?, network, covered_log, machine).await?;
+        raft.is_initialized().await?;
         let member = Arc::new(Member::assemble(Parts {
             id: NodeId(id),
             cluster_id: "simulated".to_owned(),
@@ -170,7 +178,7 @@ impl Group {
             volume: Default::default(),
             covered,
             reserve: None,
-            handover: Default::default(),
+            handover,
             log: None,
         }));
         let barrier = Arc::new(ReadBarrier::of_leader(Arc::clone(&member)));

@@ -21,6 +21,7 @@
 mod checker;
 mod client;
 mod clock;
+mod elections;
 mod group;
 #[path = "../../../tests/support/history.rs"]
 mod history;
@@ -87,6 +88,10 @@ fn in_simulated_time<F: Future>(future: F) -> F::Output {
 fn run(seed: u64) -> Run {
     in_simulated_time(async {
         let world = World::new(seed);
+        // Every other run mixes builds.
+        let previous_builds = MEMBERS.filter(|_| seed % 2 == 1 && world.chance(50));
+        let previous_builds = previous_builds.collect();
+        world.lock().previous_builds = previous_builds;
         let group = Group::found(world.clone()).await;
         let mut tasks = vec![tokio::spawn(faults(group.clone()))];
         for client in 0..3 {
@@ -134,6 +139,7 @@ async fn settle(group: &Group, seed: u64) {
     {
         let mut world = group.world.lock();
         world.cut.clear();
+        world.moved.clear();
         world.loss = 0;
     }
     group.world.put_walls_right();
@@ -270,6 +276,13 @@ async fn faults(group: Group) {
             }
             50..60 => {
                 world.set_walls(id);
+            }
+            60..65 => {
+                group.crash(id);
+                world.lock().moved.insert(id);
+                group.restart_later(vec![id]);
+                world.pause(2_000..8_000).await;
+                world.lock().moved.clear();
             }
             _ => group.snapshot(id).await,
         }

@@ -12,7 +12,8 @@ use openraft::raft::{
 };
 
 use super::world::Life;
-use crate::raft::{Raft, TypeConfig};
+use crate::coordinator::Timing;
+use crate::raft::{Raft, TypeConfig, election};
 
 /// A sender that gets no answer finds out within this.
 const LOST_AFTER: Duration = Duration::from_millis(300);
@@ -60,6 +61,17 @@ impl Link {
         Ok(answer)
     }
 
+    /// Whether the target consents to an election.
+    pub(super) async fn pre_vote(&self) -> bool {
+        let can_object = !self.life.world.is_previous_build(self.target);
+        let objects: Answer<bool, Plain> = self
+            .carry(false, |raft| async move {
+                Ok(election::has_leader(&raft, Timing::default()).await? && can_object)
+            })
+            .await;
+        matches!(objects, Ok(false))
+    }
+
     /// Takes one request there and its answer back.
     async fn carry<T, E, F>(&self, twice: bool, call: impl Fn(Raft) -> F) -> Answer<T, E>
     where
@@ -75,6 +87,7 @@ impl Link {
             tokio::time::sleep(RETRY_AFTER).await;
             return Err(lost());
         };
+        world.lock().handovers[&self.target].set_reached();
         if twice && world.chance(3) {
             let again = call(raft.clone());
             let world = world.clone();
@@ -97,13 +110,24 @@ impl Link {
         answer.map_err(|error| RPCError::RemoteError(RemoteError::new(self.target, error)))
     }
 
+    /// Fails while this member is silent.
+    async fn check_silence<E: std::error::Error>(&self) -> Answer<(), E> {
+        let is_silent = self.life.world.lock().handovers[&self.life.member].is_silent();
+        if is_silent {
+            tokio::time::sleep(RETRY_AFTER).await;
+            return Err(lost());
+        }
+        Ok(())
+    }
+
     async fn travel<E: std::error::Error>(&self, from: u64, to: u64) -> Answer<(), E> {
         let world = &self.life.world;
         let loss = world.lock().loss;
         let is_lost = world.chance(loss);
         let millis = if world.chance(2) { 50..600 } else { 0..20 };
         world.pause(millis).await;
-        let is_cut = world.lock().cut.contains(&(from, to));
+        let is_misaddressed = to == self.target && world.lock().moved.contains(&to);
+        let is_cut = is_misaddressed || world.lock().cut.contains(&(from, to));
         if is_lost || is_cut || !self.life.is_current() {
             tokio::time::sleep(LOST_AFTER).await;
             return Err(lost());
@@ -123,6 +147,7 @@ impl RaftNetwork<TypeConfig> for Link {
         rpc: AppendEntriesRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Answer<AppendEntriesResponse<u64>, Plain> {
+        self.check_silence().await?;
         self.carry(true, |raft| {
             let rpc = rpc.clone();
             async move { raft.append_entries(rpc).await }
@@ -147,9 +172,16 @@ impl RaftNetwork<TypeConfig> for Link {
         rpc: VoteRequest<u64>,
         _option: RPCOption,
     ) -> Answer<VoteResponse<u64>, Plain> {
+        let is_previous_build = self.life.world.is_previous_build(self.target);
         self.carry(true, |raft| {
             let rpc = rpc.clone();
-            async move { raft.vote(rpc).await }
+            async move {
+                if is_previous_build {
+                    raft.vote(rpc).await
+                } else {
+                    election::vote(&raft, rpc, Timing::default()).await
+                }
+            }
         })
         .await
     }

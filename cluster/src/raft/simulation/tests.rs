@@ -94,7 +94,7 @@ fn a_seed_gives_the_same_run_again() {
 }
 
 /// A group in which nothing goes wrong but what the test does, and the member that leads it.
-async fn founded(seed: u64) -> (World, Group, Running) {
+pub(super) async fn founded(seed: u64) -> (World, Group, Running) {
     let world = World::new(seed);
     world.put_all_walls_right();
     world.lock().upgraded_at = Duration::ZERO;
@@ -105,13 +105,13 @@ async fn founded(seed: u64) -> (World, Group, Running) {
 }
 
 /// Cuts the ways between one member and the others.
-fn cut_off(world: &World, id: u64) {
+pub(super) fn cut_off(world: &World, id: u64) {
     let others = MEMBERS.filter(|other| *other != id);
     let ways = others.flat_map(|other| [(id, other), (other, id)]);
     world.lock().cut = ways.collect();
 }
 
-async fn end(world: &World, group: &Group) {
+pub(super) async fn end(world: &World, group: &Group) {
     group.stop().await;
     assert_eq!(world.lock().checker.violation(), None);
 }
@@ -176,7 +176,8 @@ fn a_follower_with_a_higher_vote_does_not_end_the_process_of_its_leader() {
             let follower = MEMBERS.clone().find(|other| *other != id).unwrap();
             world.lock().slow_purges = Some(id);
             cut_off(&world, follower);
-            // It stands for election.
+            // It stands for election without a pre-vote.
+            world.lock().previous_builds.insert(follower);
             watch(&group, Duration::from_secs(3), |_| false).await;
             // Each commit has the leader send it something.
             let proposer = Arc::clone(&leader.proposer);
@@ -215,32 +216,6 @@ fn a_read_goes_on_after_lost_heartbeats() {
         assert_eq!(read.await.unwrap(), Ok(()));
         end(&world, &group).await;
     });
-}
-
-#[test]
-fn a_follower_stands_after_1600_to_2000_ms_of_silence() {
-    for seed in 0..10 {
-        in_simulated_time(async {
-            let (world, group, leader) = founded(seed).await;
-            let term = leader.raft.metrics().borrow().current_term;
-            group.crash(leader.life.member);
-            let begun = world.elapsed();
-            let stands = || {
-                let mut running = MEMBERS.filter_map(|id| group.running(id));
-                running.any(|running| running.raft.metrics().borrow().current_term > term)
-            };
-            while !stands() {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-            // The last heartbeat was up to 225 ms old, and the time is looked at as often.
-            let silence = (world.elapsed() - begun).as_millis();
-            assert!(
-                (1_350..2_250).contains(&silence),
-                "seed {seed}: {silence} ms"
-            );
-            end(&world, &group).await;
-        });
-    }
 }
 
 #[test]

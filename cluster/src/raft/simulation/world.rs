@@ -14,6 +14,7 @@ use super::checker::Checker;
 use super::clock::WallFaults;
 use crate::raft::Raft;
 use crate::raft::disk::{Disk, Step};
+use crate::raft::handover::Handover;
 
 /// Clones share one world.
 #[derive(Clone)]
@@ -31,6 +32,13 @@ pub(super) struct Inner {
     pub(super) reachable: BTreeMap<u64, (u64, Raft)>,
     /// Ways, from and to, on which nothing arrives.
     pub(super) cut: BTreeSet<(u64, u64)>,
+    /// Members that restarted at a new address, which the others do not know yet. Requests to them are lost; their
+    /// own requests and the responses to those arrive.
+    pub(super) moved: BTreeSet<u64>,
+    /// Members of a build without pre-votes and without a leader's lease.
+    pub(super) previous_builds: BTreeSet<u64>,
+    /// Of the latest start of each member.
+    pub(super) handovers: BTreeMap<u64, Handover>,
     /// Of 100 messages, so many are lost.
     pub(super) loss: u32,
     /// How far each machine's wall clock is off, in milliseconds.
@@ -78,6 +86,9 @@ impl World {
                 current: BTreeMap::new(),
                 reachable: BTreeMap::new(),
                 cut: BTreeSet::new(),
+                moved: BTreeSet::new(),
+                previous_builds: BTreeSet::new(),
+                handovers: BTreeMap::new(),
                 loss: 0,
                 wall_offsets: BTreeMap::new(),
                 wall_faults,
@@ -93,6 +104,10 @@ impl World {
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn is_previous_build(&self, member: u64) -> bool {
+        self.lock().previous_builds.contains(&member)
     }
 
     pub(super) fn draw(&self, range: Range<u64>) -> u64 {
