@@ -28,6 +28,7 @@ static MACHINE: LazyLock<Machine> = LazyLock::new(|| {
     Machine {
         cores: std::thread::available_parallelism().map_or(1, |cores| count(cores.get())),
         memory: cgroup.limit.map_or(ram, |limit| limit.min(ram)),
+        has_limit: cgroup.limit.is_some_and(|limit| limit < ram),
         oom_kills_all: cgroup.kills_all,
         has_geforce: has_geforce(Path::new("/")),
     }
@@ -36,6 +37,8 @@ static MACHINE: LazyLock<Machine> = LazyLock::new(|| {
 struct Machine {
     cores: u32,
     memory: u64,
+    /// Whether `memory` is a cgroup's limit.
+    has_limit: bool,
     oom_kills_all: bool,
     has_geforce: bool,
 }
@@ -106,9 +109,15 @@ impl Machine {
     fn warning(&self, render: &Render) -> Option<String> {
         let (slots, (budget, others)) = (self.slots(render), self.budget(render));
         let each = ByteSize(self.worker_memory(render)?);
-        (self.oom_kills_all && slots > self.slots_that_fit(render)).then(|| {
+        let consequence = if self.oom_kills_all {
+            "an OOM kill stops all of it"
+        } else {
+            "tasks that exceed it are killed"
+        };
+        let is_limited = self.has_limit || self.oom_kills_all;
+        (is_limited && slots > self.slots_that_fit(render)).then(|| {
             format!(
-                "{} workers may use {each} each, but the container has {} for them, and an OOM kill stops all of it: \
+                "{} workers may use {each} each, but the container has {} for them, and {consequence}: \
                  raise its memory limit, or lower render.slots, render.probe_slots or render.worker_memory",
                 u64::from(slots) + others,
                 ByteSize(budget)
@@ -164,7 +173,7 @@ impl Settings {
         self.limits.pixels.saturating_mul(MEMORY_PER_PIXEL)
     }
 
-    /// A warning if the workers can get their whole container OOM-killed.
+    /// A warning if the workers may use more than their cgroup's memory limit.
     pub(crate) fn memory_warning(&self) -> Option<String> {
         MACHINE.warning(&self.render)
     }
@@ -221,6 +230,8 @@ mod tests {
     fn all_workers_fit_into_a_container_that_is_killed_as_a_whole() {
         for (gib, oom_kills_all, slots, worker_memory, expected) in [
             (10, false, 0, "auto", (6, 1365, false)),
+            (1, false, 2, "auto", (2, 1024, true)),
+            (4, false, 2, "2 GiB", (2, 2048, true)),
             (20, true, 0, "auto", (6, 2048, false)),
             (5, true, 0, "auto", (1, 1152, false)),
             (20, true, 0, "3 GiB", (3, 3072, false)),
@@ -230,6 +241,7 @@ mod tests {
             let machine = Machine {
                 cores: 6,
                 memory: gib << 30,
+                has_limit: true,
                 oom_kills_all,
                 has_geforce: false,
             };
@@ -271,6 +283,7 @@ mod tests {
             let machine = Machine {
                 cores: 32,
                 memory: 64 << 30,
+                has_limit: false,
                 oom_kills_all: false,
                 has_geforce: has_geforce(root.path()),
             };

@@ -61,7 +61,7 @@ impl Failure {
         }
     }
 
-    /// Whether a lack of memory may have caused it. Workers that the kernel kills leave only a message.
+    /// Whether a lack of memory may have caused it. Earlier builds report only the signal of an OOM kill.
     #[doc(hidden)]
     pub fn is_of_memory(&self) -> bool {
         self.code == "limit_exceeded"

@@ -7,6 +7,7 @@
 use std::io::{self, BufReader};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Builder};
@@ -24,6 +25,12 @@ use crate::protocol::{FromWorker, SLOT_VARIABLE, ToWorker, read_reply, write_mes
 
 /// How long a child that closed its stdout has to exit by itself.
 const EXIT_GRACE: Duration = Duration::from_millis(500);
+
+const SIGKILL: i32 = 9;
+
+/// A cgroup's OOM killer leaves no other trace than the signal.
+const OOM_KILLED: &str = "worker exited: signal 9, probably because the container or machine ran out of memory; \
+    raise its memory limit, or lower render.slots, render.worker_memory or the resolution";
 
 /// What process lists show: the program may be a path of `/proc`.
 const NAME: &str = "framelane";
@@ -53,12 +60,15 @@ pub(super) enum Input {
 #[derive(Debug, Clone, Default)]
 pub(super) struct KillSwitch {
     child: Arc<Mutex<Option<Child>>>,
+    /// Whether this switch has killed the latest child.
+    has_killed: Arc<AtomicBool>,
 }
 
 impl KillSwitch {
     /// Kills the child, if there is one. `Child` remembers that it was reaped, so this
     /// never reaches another process that got the same id.
     pub(super) fn kill(&self) {
+        self.has_killed.store(true, Ordering::Relaxed);
         if let Some(child) = self.lock().as_mut()
             && let Err(error) = child.kill()
         {
@@ -136,6 +146,7 @@ impl Worker {
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let pid = child.id();
         // From here on the switch sees to it that the child is killed and reaped.
+        kill.has_killed.store(false, Ordering::Relaxed);
         *kill.lock() = Some(child);
         let (Some(stdin), Some(stdout), Some(stderr)) = pipes else {
             return Err(io::Error::other("worker has no pipes"));
@@ -185,8 +196,11 @@ impl Worker {
     /// Waits for the end of a child whose stdout has closed and returns how it ended.
     pub(super) fn ended(self) -> String {
         let status = self.kill.reap(EXIT_GRACE);
+        let is_killed_by_another = status.and_then(|status| status.signal()) == Some(SIGKILL)
+            && !self.kill.has_killed.load(Ordering::Relaxed);
         match self.exhaustion.recv_timeout(EXIT_GRACE) {
             Ok(exhaustion) => exhaustion.message().to_owned(),
+            Err(_) if is_killed_by_another => OOM_KILLED.to_owned(),
             Err(_) => describe(status),
         }
     }

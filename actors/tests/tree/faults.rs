@@ -57,7 +57,9 @@ async fn a_worker_killed_mid_segment_has_only_that_segment_rendered_again() {
     let message = |tree: &Tree| failure(tree, TaskKind::Segment(1));
     tree.until("the failure is recorded", |tree| message(tree).is_some())
         .await;
-    assert_eq!(message(&tree).as_deref(), Some("worker exited: signal 9"));
+    let reason = message(&tree).unwrap();
+    assert!(reason.starts_with("worker exited: signal 9"), "{reason}");
+    assert!(reason.contains("render.worker_memory"), "{reason}");
     assert_eq!(tree.ended(job).await.status, JobStatus::Completed);
     let mut published = tree.host.published();
     published.retain(|kind| matches!(kind, TaskKind::Segment(_)));
