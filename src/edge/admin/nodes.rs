@@ -242,13 +242,19 @@ fn describe(node: &NodeInfo, sight: Option<NodeSight>, details: Option<&NodeDeta
         state: state_name(node.state, sight.map(|sight| sight.health)),
         slots: SlotsBody {
             total: node.slots,
-            busy: sight.map_or(0, |sight| sight.busy_slots),
+            busy: busy_slots(sight),
         },
         gpu: node.gpu.clone(),
         render_fingerprints: vec![node.fingerprint.0.to_string()],
         lease_expires_in_ms: sight.map(|sight| sight.lease_expires_in_ms),
         cache_bytes: sight.map_or(0, |sight| sight.cache_bytes),
     }
+}
+
+/// A dead node offers no free slot, but runs nothing either.
+fn busy_slots(sight: Option<NodeSight>) -> u32 {
+    let alive = sight.filter(|sight| sight.health != NodeHealth::Dead);
+    alive.map_or(0, |sight| sight.busy_slots)
 }
 
 /// A node that does not poll is `dead`, whatever its state in the log.
@@ -265,6 +271,19 @@ fn state_name(state: NodeState, health: Option<NodeHealth>) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_dead_node_has_no_busy_slots() {
+        for (health, busy) in [(NodeHealth::Suspect, 1), (NodeHealth::Dead, 0)] {
+            let sight = NodeSight {
+                health,
+                busy_slots: 1,
+                lease_expires_in_ms: 0,
+                cache_bytes: 0,
+            };
+            assert_eq!(busy_slots(Some(sight)), busy);
+        }
+    }
 
     #[test]
     fn a_node_has_one_state_name_from_its_log_state_and_its_health() {
