@@ -25,8 +25,8 @@ compile)
     install --strip "${CARGO_TARGET_DIR:-target}/dist/framelane" "${CARGO_TARGET_DIR:-target}/dist/framelane-speech" /usr/local/bin/
     ;;
 install)
-    # curl is for the image's health check. NVIDIA's Vulkan driver loads libegl1 and libxext6.
-    packages ca-certificates curl fonts-noto-cjk mesa-vulkan-drivers libvulkan1 libegl1 libxext6 va-driver-all \
+    # curl is for the image's health check, and tini is its init process. NVIDIA's Vulkan driver loads libegl1 and libxext6.
+    packages ca-certificates curl tini fonts-noto-cjk mesa-vulkan-drivers libvulkan1 libegl1 libxext6 va-driver-all \
         gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad \
         gstreamer1.0-plugins-ugly gstreamer1.0-libav libheif1 libheif-plugin-libde265 libespeak-ng1 libonnxruntime1.21
     if [ -n "${2:-}" ]; then

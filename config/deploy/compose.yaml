@@ -38,13 +38,14 @@ x-coordinator: &coordinator
 
 x-edge: &edge
   <<: *node
+  # Edges and render nodes keep nothing, so their data directory is in the container, and is removed with it.
+  read_only: false
   environment:
     <<: *settings
     FRAMELANE__ROLES: '["edge"]'
     FRAMELANE__CLUSTER__SECRET: ${CLUSTER_SECRET:?}
     FRAMELANE__REDIS__URL: redis://redis:6379
   volumes:
-    - /var/lib/framelane
     - edge-certificates:/etc/framelane/certificates:ro
 
 services:
@@ -76,6 +77,10 @@ services:
 
   render:
     <<: *node
+    read_only: false
+    # Healthy once the cluster has accepted it.
+    healthcheck:
+      test: [CMD, curl, -fsS, -m, "4", -o, /dev/null, "http://127.0.0.1:8081/readyz"]
     # For NVIDIA GPUs, enable `runtime`, which mounts the Vulkan ICD, and `resources`. See docs/operations/gpu.md.
     # runtime: nvidia
     deploy:
@@ -86,7 +91,6 @@ services:
       FRAMELANE__ROLES: '["render"]'
       FRAMELANE__ADMIN__LISTEN: 0.0.0.0:8081
     volumes:
-      - /var/lib/framelane
       - render-certificates:/etc/framelane/certificates:ro
 
   # Creates the CA once, and renews the one-year mTLS certificates on every `docker compose up`.
@@ -126,6 +130,7 @@ services:
     restart: unless-stopped
     # Rate limit counters need no persistence.
     command: redis-server --save ""
+    tmpfs: [/data]
 
 volumes:
   authority:

@@ -59,7 +59,12 @@ pub(super) fn run(flags: &ServerFlags, accept_clock: bool) -> anyhow::Result<Exi
             () = either(&mut terminate, &mut interrupt) => None,
             reason = app.failed() => Some(reason),
         };
+        tracing::info!(
+            ?drain_timeout,
+            "shutting down: running tasks have render.drain_timeout to finish, and are then requeued"
+        );
         app.stop(drain_timeout).await;
+        tracing::info!("shutdown complete");
         match reason {
             None => Ok(ExitCode::SUCCESS),
             Some(reason) => Err(anyhow::anyhow!(reason)),

@@ -86,5 +86,6 @@ metadata:
   name: framelane-edge
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: framelane, role: edge }

@@ -46,6 +46,10 @@ spec:
           livenessProbe:
             httpGet: { path: /healthz, port: admin }
             timeoutSeconds: 5
+          # Ready once the cluster has accepted it, so a rollout stops at a pod that cannot join.
+          readinessProbe:
+            httpGet: { path: /readyz, port: admin }
+            timeoutSeconds: 5
           resources:
             # One slot per CPU of the limit. Slots, two probe workers and the preview worker share 90 % of the memory limit.
             # The requests fit what the kubelet leaves of 4 CPUs and 15 GiB, the smallest L4 and T4 machines.
@@ -74,5 +78,6 @@ metadata:
   name: framelane-render
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: framelane, role: render }
