@@ -137,6 +137,8 @@ impl WorkerSettings {
         }
         // One software rasteriser thread a worker: there is a worker a core.
         variables.push(("LP_NUM_THREADS".to_owned(), "1".to_owned()));
+        // Debian's libavfilter can load OpenBLAS, which reserves 136 MiB for each thread, one per CPU by default.
+        variables.push(("OPENBLAS_NUM_THREADS".to_owned(), "1".to_owned()));
         // Without this each thread reserves 64 MiB for allocations of its own, which count against
         // the limit of address space.
         variables.push(("MALLOC_ARENA_MAX".to_owned(), "2".to_owned()));
@@ -280,6 +282,13 @@ pub fn usual_registry() -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn workers_get_one_openblas_thread() {
+        let variable = ("OPENBLAS_NUM_THREADS".to_owned(), "1".to_owned());
+        let environment = WorkerSettings::default().segment_environment();
+        assert!(environment.contains(&variable));
+    }
 
     #[test]
     fn driver_access_is_granted_only_to_the_selected_codecs() {

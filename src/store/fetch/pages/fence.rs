@@ -45,7 +45,8 @@ pub(in crate::fetch) async fn start(
     mut command: Command,
     fence: Fence,
 ) -> io::Result<(Child, Group)> {
-    command.process_group(0);
+    // ffmpeg can load OpenBLAS, whose buffers for each CPU would count against the memory limit.
+    command.process_group(0).env("OPENBLAS_NUM_THREADS", "1");
     let runtime = Handle::current();
     // Landlock holds a thread and the processes it starts, for good: a thread for this alone.
     let starting = std::thread::Builder::new()

@@ -55,6 +55,15 @@ async fn other_failures_are_permanent() {
 }
 
 #[tokio::test]
+async fn a_download_gets_one_openblas_thread() {
+    let directory = tempfile::tempdir().unwrap();
+    let lines = "printf %s $OPENBLAS_NUM_THREADS >../out/video.mp4";
+    let tool = script(directory.path(), lines).await;
+    let video = download(&tool, &Guard::new(true), &limits(), "http://127.0.0.1/").await;
+    assert_eq!(video.unwrap(), "1");
+}
+
+#[tokio::test]
 async fn old_versions_and_missing_dependencies_are_reported() {
     let complete = "[debug] exe versions: ffmpeg 5.1.9-0 (setts), ffprobe 5.1.9-0\n\
                     [debug] Optional libraries: websockets-17.4, yt_dlp_ejs-0.9.0\n\
