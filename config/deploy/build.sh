@@ -32,8 +32,8 @@ install)
     if [ -n "${2:-}" ]; then
         packages ffmpeg python3-venv
         python3 -m venv /opt/yt-dlp
-        # YouTube needs these extras. A requirement that names its own is left unchanged.
-        requirement=$(printf %s "$2" | sed -E 's/^yt[-_]dlp *($|[=<>~!@])/yt-dlp[default,deno]\1/')
+        # YouTube, Vimeo and other sites need these extras. A requirement that names its own is left unchanged.
+        requirement=$(printf %s "$2" | sed -E 's/^yt[-_]dlp *($|[=<>~!@])/yt-dlp[default,deno,curl-cffi]\1/')
         /opt/yt-dlp/bin/pip install --no-cache-dir "$requirement"
         [ ! -x /opt/yt-dlp/bin/deno ] || ln -sf /opt/yt-dlp/bin/deno /usr/local/bin/
         ln -sf /opt/yt-dlp/bin/yt-dlp /usr/local/bin/

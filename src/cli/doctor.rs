@@ -55,7 +55,7 @@ const SPEECH_ENGINE_ADVICE: &str = "for captions from speech, install the packag
 const MEMORY_ADVICE: &str = "renders at the maximum resolution may run out of memory: lower limits.pixels or render.slots, \
  or raise render.worker_memory";
 const YT_DLP_ADVICE: &str = "to import from video pages, install ffmpeg and a current yt-dlp: \
- `pip install --upgrade 'yt-dlp[default,deno]'` in a virtual environment";
+ `pip install --upgrade 'yt-dlp[default,deno,curl-cffi]'` in a virtual environment";
 const FONTS_ADVICE: &str = "only the bundled fonts are installed: run `framelane fonts install` for common caption \
  fonts, or `framelane fonts add` for your own";
 const STORAGE_ADVICE: &str = "set data_dir or storage.url to a writable directory, or storage.url, endpoint and region to a \

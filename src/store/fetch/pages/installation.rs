@@ -38,6 +38,11 @@ impl YtDlp {
                 "yt_dlp_ejs",
                 "yt-dlp-ejs is missing, which YouTube needs",
             ),
+            (
+                "[debug] Optional libraries: ",
+                "curl_cffi",
+                "no supported curl-cffi, which Vimeo, TikTok and Instagram need",
+            ),
         ] {
             let line = header.lines().find_map(|line| line.strip_prefix(list));
             let mut entries = line.unwrap_or_default().split(", ");

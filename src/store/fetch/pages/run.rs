@@ -25,9 +25,7 @@ use crate::fetch::progress::Meter;
 const SLACK: u64 = 64 << 20;
 /// Of memory, with whatever program it starts.
 const MEMORY: u64 = 2 << 30;
-/// For a large Python program to ask its first question.
-const WARM_UP: Duration = Duration::from_secs(60);
-/// For pages and scripts, until the first bytes of the video are there.
+/// For pages, scripts and the ads that yt-dlp waits out, until the first bytes of the video arrive.
 const LOOK_FOR_VIDEO: Duration = Duration::from_secs(300);
 /// Longer than a server that stops waits for its work.
 const HANDED_BACK: Duration = Duration::from_secs(15);
@@ -124,7 +122,7 @@ impl ProgramRun<'_> {
         // However this function is left, the group is killed.
         let (mut child, _group) = started.map_err(|error| {
             tracing::warn!(program = %self.tool.program.display(), %error, "failed to start yt-dlp");
-            FetchError::Unsupported("failed to start yt-dlp on this node; check media.yt_dlp, or pip install 'yt-dlp[default,deno]'".to_owned())
+            FetchError::Unsupported("failed to start yt-dlp on this node; check media.yt_dlp, or pip install 'yt-dlp[default,deno,curl-cffi]'".to_owned())
         })?;
         let (out, err) = (child.stdout.take(), child.stderr.take());
         let mut talk = std::pin::pin!(async { tokio::join!(tail(out), tail(err), child.wait()) });
@@ -156,20 +154,15 @@ impl ProgramRun<'_> {
             // When it joins pictures and sound at the end, nothing comes but a file grows.
             let moved = now.0.max(now.1);
             match &mut pace {
+                Some(_) if since.elapsed() > self.limits.idle => {
+                    return Err(FetchError::Idle(self.limits.idle));
+                }
                 Some(pace) => pace.check(self.limits, moved, Instant::now())?,
                 None if now.1 > 0 => pace = Some(Pace::begin(self.limits, moved)),
                 None if begun.elapsed() > LOOK_FOR_VIDEO => {
                     return Err(FetchError::TooLong(LOOK_FOR_VIDEO));
                 }
                 None => {}
-            }
-            let patience = if now.0 == 0 {
-                WARM_UP
-            } else {
-                self.limits.idle
-            };
-            if since.elapsed() > patience.max(self.limits.idle) {
-                return Err(FetchError::Idle(self.limits.idle));
             }
         }
     }

@@ -50,7 +50,14 @@ pub(super) fn classify(stderr: &str) -> FetchError {
     if stderr.contains("No supported JavaScript runtime") || stderr.contains("solving failed") {
         return FetchError::Unsupported(format!(
             "{message} (this site needs a JavaScript runtime: install or update \
-             yt-dlp[default,deno] on the render nodes)"
+             yt-dlp[default,deno,curl-cffi] on the render nodes)"
+        ));
+    }
+    if stderr.contains("no impersonate target is available")
+        || stderr.contains("none of these impersonate targets are available")
+    {
+        return FetchError::Unsupported(format!(
+            "{message} (this site needs browser impersonation: install yt-dlp[curl-cffi] on the render nodes)"
         ));
     }
     FetchError::Unsupported(message)

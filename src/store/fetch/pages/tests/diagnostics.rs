@@ -45,13 +45,32 @@ async fn other_failures_are_permanent() {
         ),
         (
             "WARNING: No supported JavaScript runtime\nERROR: Requested format is not available",
-            "yt-dlp[default,deno]",
+            "yt-dlp[default,deno,curl-cffi]",
+        ),
+        (
+            "WARNING: The extractor is attempting impersonation, but no impersonate target is available.\n\
+             ERROR: HTTP Error 403",
+            "yt-dlp[curl-cffi]",
         ),
     ] {
         let error = failure(output).await;
         assert_eq!(error.code(), "import_unsupported", "{output}");
         assert!(error.to_string().contains(expected), "{error}");
     }
+}
+
+#[tokio::test]
+async fn a_pause_between_the_page_and_the_video_is_no_stall() {
+    let directory = tempfile::tempdir().unwrap();
+    let page = format!("http://127.0.0.1:{}/page", site(0).await);
+    let lines = format!("curl -fs {page} && sleep 3 && printf video >../out/video.mp4");
+    let tool = script(directory.path(), &lines).await;
+    let impatient = FetchLimits {
+        idle: Duration::from_secs(1),
+        ..limits()
+    };
+    let video = download(&tool, &Guard::new(true), &impatient, &page).await;
+    assert_eq!(video.unwrap(), "video");
 }
 
 #[tokio::test]
@@ -66,7 +85,7 @@ async fn a_download_gets_one_openblas_thread() {
 #[tokio::test]
 async fn old_versions_and_missing_dependencies_are_reported() {
     let complete = "[debug] exe versions: ffmpeg 5.1.9-0 (setts), ffprobe 5.1.9-0\n\
-                    [debug] Optional libraries: websockets-17.4, yt_dlp_ejs-0.9.0\n\
+                    [debug] Optional libraries: curl_cffi-0.13.0, websockets-17.4, yt_dlp_ejs-0.9.0\n\
                     [debug] JS runtimes: deno-2.9.8";
     let now = httpdate::parse_http_date("Fri, 25 Dec 2026 00:00:00 GMT").unwrap();
     for (version, from, to, expected) in [
@@ -81,6 +100,7 @@ async fn old_versions_and_missing_dependencies_are_reported() {
             Some("JavaScript"),
         ),
         ("2026.12.12", ", yt_dlp_ejs-0.9.0", "", Some("yt-dlp-ejs")),
+        ("2026.12.12", "curl_cffi-0.13.0, ", "", Some("curl-cffi")),
         ("2026.12.12", "ffmpeg 5.1.9-0 (setts), ", "", Some("ffmpeg")),
     ] {
         let directory = tempfile::tempdir().unwrap();
