@@ -94,13 +94,15 @@ async fn a_server_that_does_not_recover_is_an_error() {
 #[tokio::test]
 async fn a_server_that_knows_no_conditions_is_asked_what_is_there() {
     let bench = Bench::s3().await;
-    for (bytes, is_first) in [("first", true), ("second", false)] {
-        // Each try of the put with the condition.
-        bench.server().trouble("PUT", Trouble::Status(501), 4);
-        let stored = bench.store.put_if_absent(key("a/b"), Bytes::from(bytes));
-        assert_eq!(stored.await.unwrap(), is_first, "{bytes}");
-        assert_eq!(bench.server().troubles_left(), 0);
-    }
+    let put = |bytes| bench.store.put_if_absent(key("a/b"), Bytes::from(bytes));
+    // Each try of the put with the condition.
+    bench.server().trouble("PUT", Trouble::Status(501), 4);
+    assert!(put("first").await.unwrap());
+    assert_eq!(bench.server().troubles_left(), 0);
+    // A server that ignores the condition would accept a PUT.
+    bench.server().trouble("PUT", Trouble::Status(200), 1);
+    assert!(!put("second").await.unwrap());
+    assert_eq!(bench.server().troubles_left(), 1);
     assert_eq!(bench.store.get(&key("a/b")).await.unwrap(), "first");
 }
 

@@ -3,16 +3,19 @@
 
 use bytes::Bytes;
 use framelane_types::ObjectKey;
-use object_store::{Error, ObjectStore as _, PutMode, PutOptions, PutPayload};
+use object_store::{Error, ObjectStore as _, ObjectStoreExt as _, PutMode, PutOptions, PutPayload};
 
 use super::S3Store;
 use crate::{ObjectStore as _, StoreError};
 
 impl S3Store {
     /// Puts bytes unless there is an object at the key, and returns whether it did. Where the server
-    /// does not take the condition, it is asked first whether there is an object.
+    /// ignores or rejects the condition, as Google Cloud Storage ignores it, only a HEAD request decides.
     pub(super) async fn put_new(&self, key: ObjectKey, bytes: Bytes) -> Result<bool, StoreError> {
         let path = self.bucket.path(&key)?;
+        if self.bucket.quick.head(&path).await.is_ok() {
+            return Ok(false);
+        }
         let options = PutOptions {
             mode: PutMode::Create,
             ..PutOptions::default()
