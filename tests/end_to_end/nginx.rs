@@ -6,11 +6,12 @@ use std::os::unix::fs::FileExt as _;
 
 use anyhow::{Context as _, Result, ensure};
 use chaos::api::Api;
-use chaos::node::{Node, free_port};
+use chaos::node::{Node, NodeOptions, free_port};
+use chaos::s3::S3Server;
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
-use super::observe::{until_finished, wait_until};
+use super::observe::{TIMEOUT, until_finished, wait_until};
 use crate::support::server::{Turn, node, shared_turn};
 
 struct Proxied {
@@ -20,10 +21,10 @@ struct Proxied {
 }
 
 impl Proxied {
-    async fn start(turn: &Turn) -> Result<Self> {
+    async fn start(turn: &Turn, options: NodeOptions) -> Result<Self> {
         let address = format!("127.0.0.1:{}", free_port().await?);
         let url = format!("http://{address}/video");
-        let server = node().with("EDGE__PUBLIC_URL", &url).start().await?;
+        let server = options.with("EDGE__PUBLIC_URL", &url).start().await?;
         let site = include_str!("../../config/proxy/nginx.conf")
             .replace(
                 "127.0.0.1:8080",
@@ -74,7 +75,7 @@ impl Proxied {
 #[tokio::test]
 async fn clients_get_the_rejections_of_uploads_and_of_private_routes() -> Result<()> {
     let turn = shared_turn().await?;
-    let proxied = Proxied::start(&turn).await?;
+    let proxied = Proxied::start(&turn, node()).await?;
     let upload = proxied
         .create("/v1/uploads", json!({"content_type": "video/mp4"}))
         .await?;
@@ -100,7 +101,7 @@ async fn clients_get_the_rejections_of_uploads_and_of_private_routes() -> Result
 #[tokio::test]
 async fn a_broken_archive_fails_to_download() -> Result<()> {
     let turn = shared_turn().await?;
-    let proxied = Proxied::start(&turn).await?;
+    let proxied = Proxied::start(&turn, node()).await?;
     let upload = proxied
         .create("/v1/uploads", json!({"content_type": "audio/mpeg"}))
         .await?;
@@ -133,5 +134,25 @@ async fn a_broken_archive_fails_to_download() -> Result<()> {
     }
     let response = reqwest::get(&url).await?.error_for_status()?;
     assert!(response.bytes().await.is_err());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_long_redirect_to_the_bucket_passes() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bucket = S3Server::start(&turn.bench.file("s3"), &["films"]).await?;
+    let options = node()
+        .in_bucket(&bucket, "films")
+        .variable("AWS_SESSION_TOKEN", &"a+/".repeat(700));
+    let proxied = Proxied::start(&turn, options).await?;
+    let text = json!({"type": "text", "text": "A", "duration": 1});
+    let request = json!({"output_format": "png", "elements": [text]});
+    let id = proxied.api.submit(&request).await?;
+    proxied.api.completed(&id, TIMEOUT).await?;
+    let client = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none());
+    let url = format!("{}/v1/renders/{id}/download", proxied.api.edge());
+    let response = client.build()?.get(url).send().await?;
+    assert!(response.status().is_redirection(), "{response:?}");
+    assert!(response.headers()["location"].len() > 4096);
     Ok(())
 }
