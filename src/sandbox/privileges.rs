@@ -9,21 +9,36 @@ use rustix::process::{set_dumpable_behavior, set_parent_process_death_signal};
 use rustix::thread::{CapabilitySet, CapabilitySets, UnshareFlags};
 use rustix::thread::{capabilities, set_capabilities, set_no_new_privs};
 
+/// On by default since Ubuntu 24.04. A user namespace then has no capabilities, or is refused.
+const APPARMOR_RESTRICTION: &str = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
+const APPARMOR_ADVICE: &str =
+    "AppArmor restricts user namespaces: give framelane a profile with the rule `userns`";
+
 /// Leaves for a network namespace with nothing in it: with the right to, or by becoming root
 /// of a user namespace of one. A private IPC namespace hides other processes' System V objects.
 pub(super) fn leave_network(system_v_ipc: bool) -> Result<String, String> {
-    let network = private_network()?;
-    with_ipc(&network, unshare(UnshareFlags::NEWIPC), system_v_ipc)
+    let restriction = fs::read_to_string(APPARMOR_RESTRICTION).unwrap_or_default();
+    let apparmor = (restriction.trim() == "1" && !geteuid().is_root()).then_some(APPARMOR_ADVICE);
+    let network = private_network().map_err(|error| match apparmor {
+        Some(advice) => format!("{error}; {advice}"),
+        None => error,
+    })?;
+    let ipc = unshare(UnshareFlags::NEWIPC);
+    with_ipc(&network, ipc, system_v_ipc, apparmor)
 }
 
 /// The layer's outcome. Shared IPC is a gap only where the system calls layer allows System V IPC.
-fn with_ipc(network: &str, ipc: io::Result<()>, system_v_ipc: bool) -> Result<String, String> {
+fn with_ipc(
+    network: &str,
+    ipc: io::Result<()>,
+    system_v_ipc: bool,
+    apparmor: Option<&str>,
+) -> Result<String, String> {
     let Err(error) = ipc else {
         return Ok(format!("{network}, private IPC"));
     };
-    let detail = format!(
-        "{network}, but no private IPC: {error}; a systemd unit needs `ipc` in RestrictNamespaces"
-    );
+    let advice = apparmor.unwrap_or("a systemd unit needs `ipc` in RestrictNamespaces");
+    let detail = format!("{network}, but no private IPC: {error}; {advice}");
     if system_v_ipc {
         Err(detail)
     } else {
@@ -96,16 +111,18 @@ mod tests {
     fn a_refused_ipc_namespace_is_reported_and_is_a_gap_with_system_v_ipc() {
         let refused = || Err(io::ErrorKind::PermissionDenied.into());
         assert!(
-            with_ipc("", refused(), false)
+            with_ipc("", refused(), false, None)
                 .unwrap()
                 .contains("no private IPC")
         );
         assert!(
-            with_ipc("", refused(), true)
+            with_ipc("", refused(), true, None)
                 .unwrap_err()
                 .contains("RestrictNamespaces")
         );
-        assert!(with_ipc("", Ok(()), true).is_ok());
+        assert!(with_ipc("", Ok(()), true, None).is_ok());
+        let restricted = with_ipc("", refused(), false, Some(APPARMOR_ADVICE)).unwrap();
+        assert!(restricted.contains("AppArmor") && !restricted.contains("systemd"));
     }
 
     #[test]
