@@ -68,9 +68,14 @@ impl Mock {
             // Only for calls that never get a response.
             ("impatient_openai", KINDS[0], "", "1s"),
             ("impatient_elevenlabs", KINDS[1], "", "1s"),
+            ("mini", KINDS[0], "", "5m"),
         ] {
+            let model = match name {
+                "mini" => "gpt-4o-mini-tts",
+                _ => "m",
+            };
             config += &format!(
-                "[speech.providers.{name}]\nkind = '{kind}'\nurl = '{url}'\nmodel = 'm'\nvoice = 'v'\n\
+                "[speech.providers.{name}]\nkind = '{kind}'\nurl = '{url}'\nmodel = '{model}'\nvoice = 'v'\n\
                  api_key_env = 'TTS_KEY'\ntimeout = '{timeout}'\nconcurrency = 8\nworkspaces = [{workspaces}]\n"
             );
         }
@@ -105,6 +110,9 @@ async fn respond(
     let text = body[if is_openai { "input" } else { "text" }]
         .as_str()
         .expect("a text");
+    if body["model"] == "gpt-4o-mini-tts" {
+        return StatusCode::BAD_REQUEST.into_response();
+    }
     let call = format!("{uri} {text}");
     let is_first = mock.count(&call) == 0;
     mock.calls.lock().expect("no holder panics").push(call);
@@ -190,6 +198,8 @@ async fn failures_are_named_without_the_key() -> Result<()> {
     let (mock, options) = Mock::start(&turn.bench, node().with("SPEECH__MODEL", &"off")).await?;
     let server = options.start().await?;
     let api = &server.api()?;
+    let task = spoken(api, &json!({"text": "too long", "provider": "mini"})).await?;
+    assert!(task.to_string().contains("2,000 tokens"), "{task}");
     let cases = [
         ("unauthorised", "401 Unauthorized"),
         ("busy", "\"status\":\"completed\""),

@@ -331,6 +331,11 @@ impl Provider {
             }
             _ if status.is_server_error() => refused(Refusal::Failed),
             _ if status.is_redirection() => permanent("redirects are not followed: check its url"),
+            StatusCode::BAD_REQUEST if self.settings.model.starts_with("gpt-4o-mini-tts") => {
+                permanent(
+                    "check the voice and the text; this model takes at most 2,000 tokens, so split a long text over several elements",
+                )
+            }
             _ => permanent("check the voice and the text, and its url and model"),
         }
     }
