@@ -77,6 +77,19 @@ export function forEach(command: Command): Command {
   };
 }
 
+/** Applies a command that keeps the paths to every selected element, or to those of `types`. The selection stays. */
+export function forAll(command: Command, types?: string[]): Command {
+  return (context) => {
+    const { selected, selection } = context;
+    const elements = elementsOf(parse(context.text));
+    const paths = selection.filter((path) => !types || types.includes(elements.get(path)?.type ?? ""));
+    if (selection.length < 2 || !paths.length) return command(context);
+    let edit: Edit = { text: context.text, selected };
+    for (const path of paths) edit = command({ ...context, text: edit.text, selected: path });
+    return { ...edit, selected, selection };
+  };
+}
+
 /** Of a repeated element, the copy at `time`, or else the first. */
 export function spanOf(layout: FrameLayout | undefined, path: string, time = 0): ElementSpan | undefined {
   const spans = layout?.elements.filter((span) => span.path === path) ?? [];

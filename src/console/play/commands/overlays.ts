@@ -58,8 +58,28 @@ function followed(time: number, before: Shot[], after: Shot[]): number {
     after.find(isSplitOff) ??
     after.find(({ clip, path }) => (was.clip.id ? clip.id === was.clip.id : path === was.path));
   if (!now) return was.start + Math.max(0, time - was.end);
-  const trimmed = (Number(now.clip.in_point ?? 0) - Number(was.clip.in_point ?? 0)) / Number(now.clip.speed ?? 1) || 0;
-  return now.start + Math.max(0, time - was.start - trimmed);
+  const elapsed = (sourceTime - Number(now.clip.in_point ?? 0)) / Number(now.clip.speed ?? 1);
+  return now.start + Math.max(0, Number.isFinite(elapsed) ? elapsed : time - was.start);
+}
+
+/** Whether the same clips play in the same order, and one of them at another speed. */
+function hasNewSpeed(before: Shot[], after: Shot[]): boolean {
+  const isSameCut = before.length === after.length && before.every(({ path }, index) => path === after[index]?.path);
+  return isSameCut && before.some(({ clip }, index) => (clip.speed ?? 1) !== (after[index]?.clip.speed ?? 1));
+}
+
+/** Gives a visual overlay's end and keyframes the times that `moved` gives their frames. */
+function withFramesKept(original: string, path: string, element: Element, moved: (time: number) => number): string {
+  const start = Number(element.time ?? 0);
+  const keyframes = Object.entries(element.keyframes ?? {}).flatMap(([name, track]) =>
+    itemsOf(track).map((_, index) => [...steps(path), "keyframes", name, index, "time"]),
+  );
+  let text = original;
+  for (const location of [[...steps(path), "duration"], ...keyframes]) {
+    const seconds: unknown = nodeAt(text, location)?.value;
+    if (typeof seconds === "number") text = withValue(text, location, rounded(moved(start + seconds) - moved(start)));
+  }
+  return text;
 }
 
 /** The step after every command: if it has moved clips, their overlays follow, and transitions across a new gap go. */
@@ -80,7 +100,8 @@ function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edi
   // Moving what a clip is timed by would move that clip again.
   const anchors = referencesOf(composition).flatMap(({ owner, value }) => (clips.has(owner) ? [value] : []));
   const overlays = [...childrenOf(composition, "")].filter(
-    ([path, { id, time }]) => !clips.has(path) && !anchors.includes(id ?? "") && typeof time === "number",
+    ([path, { id, type, time }]) =>
+      !clips.has(path) && !anchors.includes(id ?? "") && typeof (time ?? (type === "scene" ? undefined : 0)) === "number",
   );
   if (!overlays.length) return edit;
   const before = shotsOf(previous, inspect(original).layout);
@@ -91,8 +112,15 @@ function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edi
 
   let { text } = edit;
   for (const [path, element] of overlays) {
-    const start = Number(element.time);
-    const length = Number(element.duration) || 0;
+    const start = Number(element.time ?? 0);
+    const previousLength = Number(element.duration) || 0;
+    // Audio and videos play at their own speed.
+    if (hasNewSpeed(before, after) && !["audio", "video"].includes(element.type) && start < previousEnd)
+      text = withFramesKept(text, path, element, (time) =>
+        time < previousEnd ? followed(time, before, after) : time + end - previousEnd,
+      );
+    if (typeof element.time !== "number" && element.type !== "audio") continue;
+    const length = Number(nodeAt(text, [...steps(path), "duration"])?.value) || 0;
     // An opening title stays at the start, and an end card after the last clip.
     let time = start && followed(start, before, after);
     if (start >= previousEnd) time = start + end - previousEnd;
@@ -102,7 +130,7 @@ function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edi
       text = withInnerTimesShifted(text, path, element, time - start);
     }
     // It would outlast the footage, and play on black.
-    if (rounded(start + length) <= previousEnd && rounded(time + length - end) > 0)
+    if (rounded(start + previousLength) <= previousEnd && rounded(time + length - end) > 0)
       text = withValue(text, [...steps(path), "duration"], rounded(end - time));
   }
   return { ...edit, text };

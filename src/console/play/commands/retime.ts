@@ -39,6 +39,8 @@ import {
 import { withInnerTimesShifted } from "./overlays";
 
 export type Grip = "body" | "start" | "end";
+/** The field that was typed. A drag of the end chooses one itself. */
+type EndField = "out_point" | "duration";
 
 /** With these, a time in the output does not give the time in the source. */
 const NONLINEAR = ["keep", "remove", "remove_silence", "follow", "fit_speed"];
@@ -61,11 +63,11 @@ function shifted(value: unknown, by: number): unknown {
 }
 
 /** Whether its ends trim a source. */
-function playsSource({ type, loop, freeze_at, fit_speed }: Element): boolean {
+export function playsSource({ type, loop, freeze_at, fit_speed }: Element): boolean {
   return ["video", "audio"].includes(type) && !loop && !fit_speed && (freeze_at ?? null) === null;
 }
 
-function isLinear(element: Element): boolean {
+export function isLinear(element: Element): boolean {
   const isPlain = [element.in_point, element.out_point, element.speed].every(isShiftable);
   return isPlain && !element.keyframes?.speed && !NONLINEAR.some((field) => element[field]);
 }
@@ -110,14 +112,15 @@ function startTrimmed(element: Element, by: number): Values {
   };
 }
 
-function endTrimmed(element: Element, { start, end }: ElementSpan, time: number): Values {
+function endTrimmed(element: Element, { start, end }: ElementSpan, time: number, typed?: EndField): Values {
   const { type, duration, hold, out_point } = element;
   // An `out_point` survives a change of speed, but on audio it would extend the output.
-  const setsOutPoint =
-    playsSource(element) && isLinear(element) && !hold && (out_point ?? (type === "video" && !duration));
+  const prefersOutPoint = typed ? typed === "out_point" : type === "video" && !duration;
+  const setsOutPoint = playsSource(element) && isLinear(element) && !hold && (out_point ?? prefersOutPoint);
   const fields: Values = setsOutPoint ? { out_point: sourceTime(element, time - start) } : {};
-  if (duration || !setsOutPoint)
-    fields.duration = isObject(duration) ? shifted(duration, time - end) : rounded(time - start);
+  if (duration || !setsOutPoint || typed === "duration")
+    fields.duration =
+      isObject(duration) && typed !== "duration" ? shifted(duration, time - end) : rounded(time - start);
   return fields;
 }
 
@@ -159,7 +162,7 @@ function withEndKept(context: Context, text: string, { path, start }: ElementSpa
 }
 
 /** Moves a grip to `time`. That of the body is the element's start. */
-export function retimed(context: Context, span: ElementSpan, grip: Grip, time: number): Edit {
+export function retimed(context: Context, span: ElementSpan, grip: Grip, time: number, typed?: EndField): Edit {
   const { path } = span;
   const composition = parse(context.text);
   const element = elementsOf(composition).get(path) ?? { type: "" };
@@ -168,14 +171,16 @@ export function retimed(context: Context, span: ElementSpan, grip: Grip, time: n
   const fields = {
     ...(moves && { time: shifted(element.time, by) }),
     ...(grip === "start" && startTrimmed(element, by)),
-    ...(grip === "end" && endTrimmed(element, span, time)),
+    ...(grip === "end" && endTrimmed(element, span, time, typed)),
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
   if (grip === "body") edit.text = withInnerTimesShifted(edit.text, path, element, by);
   if (isContainer(element) && "duration" in fields) edit.text = withContentToEnd(edit.text, layoutOf(context), span);
   if (grip === "end") edit.text = withEndKept(context, edit.text, span, time);
   let growth = grip === "end" ? time - span.end : -by;
-  if (grip === "end" && growth > 0 && playsSource(element) && !element.hold && isLinear(element)) {
+  // A typed duration may be meant for a loop.
+  const isLimited = playsSource(element) && !element.hold && isLinear(element) && typed !== "duration";
+  if (grip === "end" && growth > 0 && isLimited) {
     const whole = withFields(context.text, steps(path), { duration: undefined, out_point: undefined });
     const limit = spanOf(context.inspect(whole).layout, path, span.start)?.end ?? Infinity;
     if (time > limit) Object.assign(edit, { text: whole, note: "Its source ends there." });

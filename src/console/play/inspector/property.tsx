@@ -5,11 +5,10 @@ import { useId, useState } from "preact/hooks";
 import type { Upload } from "../../shared/api";
 import { isComputed } from "../canvas/words";
 import { withPose } from "../commands/animate";
-import { spanOf } from "../commands/command";
 import { declarationOf } from "../commands/declare";
 import { squareFields } from "../commands/gestures";
-import { withContentToEnd } from "../commands/retime";
 import { withField, withSeed } from "../commands/seeds";
+import { TIMES, retype } from "../commands/typed-times";
 import { withoutLostWords } from "../commands/word-styles";
 import { variablesIn } from "../document/bindings";
 import {
@@ -17,7 +16,6 @@ import {
   asText,
   containerAt,
   elementsOf,
-  isContainer,
   labelOf,
   parse,
   pathOf,
@@ -28,7 +26,6 @@ import { withBranch } from "../document/formulas";
 import { nodeAt, withFields } from "../document/json";
 import { momentOf, poseOf, tracksOf } from "../document/keyframes";
 import { listOf, wordsOf } from "../document/labels";
-import type { Layout } from "../document/layout";
 import { quantity } from "../document/lengths";
 import { successorsOf } from "../document/matching";
 import type { Schema } from "../document/schema";
@@ -101,7 +98,6 @@ interface Typing {
   /** The field as it was before. Its control stays until the typing ends. */
   written: unknown;
   branch?: number;
-  layout?: Layout;
 }
 
 export function Property({ panel, location, label, field, value: stated, onFocus }: PropertyProps): JSX.Element {
@@ -140,27 +136,24 @@ export function Property({ panel, location, label, field, value: stated, onFocus
     canDeclare && !isFormula && !moment ? declarationOf(composition, field, value ?? fallback) : undefined;
   const ownFont = useSource(inner.join() === "font_family" ? asText(containerAt(composition, selected)?.font_url) : "");
 
+  const isTime = Boolean(selected) && inner.length === 1 && TIMES.includes(name) && !moment && !isFormula;
+
   function write(value: unknown): void {
     const placement = placements.value.find(({ box }) => box.path === selected);
     const square = name === "mask_shape" && value && placement?.element.source_url ? squareFields(placement) : {};
     change(panel, (text) => withFields(withField(text, location, withBranch(written, branch, value)), owner, square));
   }
   function type(typed: string): void {
-    const layoutBefore = typing?.layout ?? layout.value;
     function edit(text: string): string {
       if (moment)
         return quantity(typed) ? withPose(text, selected, moment, { [name]: typedValue(field, typed) }) : text;
-      const span =
-        inner.join() === "duration" &&
-        isContainer(store.elements.value.get(selected)) &&
-        spanOf(layoutBefore, selected);
-      if (span && layoutBefore && Number(typed) > 0) text = withContentToEnd(text, layoutBefore, span);
       // An empty field means its default, if it has one.
       const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
       return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
     }
-    change(panel, name === "text" ? (text) => withoutLostWords(text, edit(text), selected) : edit, id);
-    setTyping({ typed, step: store.present.value.id, written, branch, layout: layoutBefore });
+    if (isTime) run(retype(name, typed ? typedValue(field, typed) : undefined), { isVerbatim: true, group: id });
+    else change(panel, name === "text" ? (text) => withoutLostWords(text, edit(text), selected) : edit, id);
+    setTyping({ typed, step: store.present.value.id, written, branch });
   }
   function endTyping(): void {
     if (typing && name === "text") declareTyped(selected, inner);
@@ -187,9 +180,11 @@ export function Property({ panel, location, label, field, value: stated, onFocus
     const left = asText(written).includes("|")
       ? asText(shown?.value ?? own)
       : asText(written).replace(/^\{\{.*\}\}/, () => asText(own));
-    change(panel, (text) =>
-      withField(text, location, binding && (left || name === "text") ? typedValue(field, left) : undefined),
-    );
+    if (isTime) run(retype(name, undefined), { isVerbatim: true });
+    else
+      change(panel, (text) =>
+        withField(text, location, binding && (left || name === "text") ? typedValue(field, left) : undefined),
+      );
     refocus();
   }
   function endNaming(): void {

@@ -33,7 +33,7 @@ const SECTIONS: Record<string, Record<string, string>> = {
 const IF_SET = "text spans counter captions_url word_animation speech qr stroke_color".split(" ");
 /** These differ between the elements of a selection. */
 const INDIVIDUAL =
-  "text spans counter captions_url source_url speech qr x y width height time duration visible in_point out_point".split(
+  "text spans counter captions_url source_url speech qr x y width height time visible in_point out_point".split(
     " ",
   );
 
