@@ -20,6 +20,7 @@ import { inserted } from "./arrange";
 import { withCaptionFile, withOnTop } from "./captions";
 import { targetOf } from "./catalogue";
 import { type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
+import { FADE_SECONDS } from "./overlays";
 import { selectedScene, withPreset } from "./presets";
 import { withClip } from "./sequence";
 import { fitClipsTo } from "./slideshow";
@@ -50,7 +51,7 @@ function withAudio({ text, inspect }: Context, name: string, { source_url, probe
   const count = childrenOf(parse(text), "").size;
   const video = count ? inspect(text).layout.duration : undefined;
   const excess = video && probe?.duration ? probe.duration - video : 0;
-  const audio = { type: "audio", name, source_url, ...(excess > 0 && { fade_out_duration: 1 }) };
+  const audio = { type: "audio", name, source_url, ...(excess > 0 && { fade_out_duration: FADE_SECONDS }) };
   const edit = inserted(text, childPath("", count), inline(audio));
   if (excess < -1) return { ...edit, note: `${name} ends before the video. To repeat it, select Loop.` };
   if (excess <= 0) return edit;

@@ -3,14 +3,16 @@ import type { FrameLayout } from "../../shared/api";
 import { clipsOf } from "../document/clips";
 import { type Element, childrenOf, compositionOf, parentOf, steps, timingOf } from "../document/composition";
 import { nodeAt, withValue } from "../document/json";
+import { successorsOf } from "../document/matching";
 import { referencesOf } from "../document/references";
 import { itemsOf } from "./catalogue";
-import { type Context, type Edit, rounded, withoutBrokenTransitions } from "./command";
+import { type Context, type Edit, rounded, spanOf, withoutBrokenTransitions } from "./command";
 
 /** Lists whose times are those of the output, unless the element's `time` is relative or it is in a scene. */
 const OUTPUT_TIMED = [["motion"], ["trim_keyframes"], ["words"], ["word_animation", "words"]];
 /** An overlay whose footage is gone still shows for this long. */
 const MIN_SECONDS = 1;
+export const FADE_SECONDS = 1;
 
 interface Shot {
   clip: Element;
@@ -90,7 +92,24 @@ export function repaired(context: Context, edit: Edit): Edit {
   if (before === after) return edit;
   // The overlays need the layout of a valid composition, and may have transitions of their own.
   const valid = withoutBrokenTransitions(context, edit);
-  return withoutBrokenTransitions(context, withOverlaysKept(context, valid));
+  return withMusicFaded(context, withoutBrokenTransitions(context, withOverlaysKept(context, valid)));
+}
+
+/** Audio that the end of the video newly cuts off fades out there. */
+function withMusicFaded({ text: original, inspect }: Context, edit: Edit): Edit {
+  const unfaded = [...childrenOf(compositionOf(edit.text) ?? {}, "")].filter(
+    ([, { type, speech, fade_out_duration }]) => type === "audio" && !speech && fade_out_duration === undefined,
+  );
+  if (!unfaded.length) return edit;
+  const before = inspect(original).layout;
+  const after = inspect(edit.text).layout;
+  const isCut = (layout: FrameLayout, path = ""): boolean =>
+    (spanOf(layout, path)?.end ?? 0) > layout.duration + 1 / layout.frame_rate;
+  const previous = successorsOf(compositionOf(edit.text) ?? {}, compositionOf(original) ?? {});
+  const text = unfaded
+    .filter(([path]) => isCut(after, path) && !isCut(before, previous.get(path)))
+    .reduce((text, [path]) => withValue(text, [...steps(path), "fade_out_duration"], FADE_SECONDS), edit.text);
+  return { ...edit, text };
 }
 
 function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edit {
@@ -101,7 +120,9 @@ function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edi
   const anchors = referencesOf(composition).flatMap(({ owner, value }) => (clips.has(owner) ? [value] : []));
   const overlays = [...childrenOf(composition, "")].filter(
     ([path, { id, type, time }]) =>
-      !clips.has(path) && !anchors.includes(id ?? "") && typeof (time ?? (type === "scene" ? undefined : 0)) === "number",
+      !clips.has(path) &&
+      !anchors.includes(id ?? "") &&
+      typeof (time ?? (type === "scene" ? undefined : 0)) === "number",
   );
   if (!overlays.length) return edit;
   const before = shotsOf(previous, inspect(original).layout);
