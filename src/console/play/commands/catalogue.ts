@@ -3,7 +3,7 @@ import { FOOTAGE } from "../document/clips";
 import { type Values, asText, elementsOf, inline, isObject, parse, steps } from "../document/composition";
 import { withItem, withValue } from "../document/json";
 import { wordsOf } from "../document/labels";
-import { type Context, type Edit, rounded, spanOf, validated } from "./command";
+import { type Command, type Context, type Edit, forAll, rounded, spanOf, validated } from "./command";
 
 export const ROLES = ["entrance", "exit", "continuous"] as const;
 export type Role = (typeof ROLES)[number];
@@ -12,6 +12,7 @@ export type MotionRoles = Record<string, Role[]>;
 
 /** Longer than the default duration of a motion. */
 const MOTION_SECONDS = 1.5;
+const WITH_EFFECTS = [...FOOTAGE, "scene", "box"];
 const VISUAL = [...FOOTAGE, "text", "shape", "waveform", "scene", "box"];
 
 /** The selected element if it has one of `types`, otherwise one at the playhead, otherwise the first. */
@@ -35,6 +36,14 @@ function listAt(text: string, path: string, name: string): Values[] {
   const list = elementsOf(parse(text)).get(path)?.[name];
   if (typeof list === "string") throw new Error(`An expression sets this element's ${name}. Reset that field first.`);
   return itemsOf(list);
+}
+
+export function addEffect(type: string): Command {
+  return forAll((context) => withEffect(context, type), WITH_EFFECTS);
+}
+
+export function addMotion(type: string, role: Role, roles: MotionRoles): Command {
+  return forAll((context) => withMotion(context, type, role, roles), VISUAL);
 }
 
 /** Effects add up. */

@@ -8,6 +8,8 @@ import {
   childrenOf,
   elementsOf,
   inline,
+  isContainer,
+  labelOf,
   parentOf,
   parse,
   steps,
@@ -19,7 +21,8 @@ import { captionsOf } from "../document/references";
 import { inserted } from "./arrange";
 import { withCaptionFile, withOnTop } from "./captions";
 import { targetOf } from "./catalogue";
-import { type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
+import { type Command, type Context, type Edit, forAll, layoutOf, rounded, spanOf } from "./command";
+import { withFont } from "./fonts";
 import { FADE_SECONDS } from "./overlays";
 import { selectedScene, withPreset } from "./presets";
 import { withClip } from "./sequence";
@@ -122,19 +125,33 @@ export function withInset(context: Context, upload: Upload, at: Vector): Edit {
     : { ...edit, text: withFields(edit.text, steps(edit.selected), { duration: outlasts ? "end" : undefined }) };
 }
 
+/** A font goes to the selected texts, boxes and scenes, or else to a text at the playhead. */
+function withFontFile(context: Context, name: string, url: string): Edit {
+  function apply(context: Context): Edit {
+    const elements = elementsOf(parse(context.text));
+    const path = isContainer(elements.get(context.selected)) ? context.selected : targetOf(context, ["text"]);
+    if (!path) throw new Error(`${name} needs a text. Add one first.`);
+    const target = context.selection.length > 1 ? "the selection" : `“${labelOf(elements.get(path))}”`;
+    return { text: withFont(context.text, path, url), selected: path, note: `${name} is now the font of ${target}.` };
+  }
+  const command: Command = ({ text, selected }) => ({ text: withFont(text, "", url), selected });
+  const offers = [{ label: "Use it for all texts", command, isInstead: true }];
+  return { ...forAll(apply, ["text", "box", "scene"])(context), offers };
+}
+
 export function withFile(context: Context, upload: Upload, role?: "logo"): Edit {
   const { name } = described(upload);
   const { content_type, source_url, probe } = upload;
   const [type = "", subtype] = (content_type ?? "").split("/");
-  function apply(field: string, types: string[]): Edit {
-    const path = targetOf(context, types);
-    if (!path) throw new Error(`${name} needs an element of type ${types.join(" or ")}.`);
-    return { text: withValue(context.text, [...steps(path), field], source_url), selected: path };
+  function withLut(context: Context): Edit {
+    const path = targetOf(context, FOOTAGE);
+    if (!path) throw new Error(`${name} needs a video or an image.`);
+    return { text: withValue(context.text, [...steps(path), "lut_url"], source_url), selected: path };
   }
   if (type === "audio" || (type === "video" && !probe?.width)) return withAudio(context, name, upload);
   if (type === "video") return withClip(context, { type, name, source_url });
-  if (type === "font") return apply("font_url", ["text"]);
-  if (subtype === "x-cube") return apply("lut_url", FOOTAGE);
+  if (type === "font") return withFontFile(context, name, source_url);
+  if (subtype === "x-cube") return forAll(withLut, FOOTAGE)(context);
   if (type !== "image") return withCaptionFile(context, name, source_url);
   if (role === "logo")
     return withOnTop(context.text, selectedScene(context), { type, name, source_url, duration: "end", ...LOGO });

@@ -12,6 +12,7 @@ import { sourceOf } from "../state/sources";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 
+export const FONT_FILES = ".ttf,.otf,.woff,.woff2";
 /** The samples in one image. */
 const SHEET = 12;
 const SAMPLE = { width: 400, height: 64 };
@@ -116,12 +117,14 @@ function FontPicker({ fonts, value, onPick, onBrowse, onPickFile }: FontProps): 
   );
 }
 
-export function FontInput({ id, ...props }: FontProps & { id: string }): JSX.Element {
+/** A font file that is dropped on the field of a `variable` takes its place. */
+export function FontInput({ id, variable, ...props }: FontProps & { id: string; variable?: string }): JSX.Element {
   return (
     <button
       id={id}
       class="font grow clipped"
       aria-haspopup="dialog"
+      data-font-variable={variable}
       onClick={() => (ui.dialog.value = <FontPicker {...props} />)}
     >
       {props.value || "Default"}

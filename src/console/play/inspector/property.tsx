@@ -40,7 +40,7 @@ import { IconButton } from "../widgets/icons";
 import { MediaInput, browse, useSource } from "../widgets/media";
 import { Swatches, gradientFrom } from "./colors";
 import { showDeclaration } from "./declaration";
-import { FontInput } from "./fonts";
+import { FONT_FILES, FontInput } from "./fonts";
 import { Naming, declareTyped } from "./naming";
 import { ValueControl, enteredAt } from "./variables";
 
@@ -225,7 +225,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
             change(panel, (text) => withFields(text, owner, { font_family, font_url: undefined }))
           }
           onPickFile={(font_url) => change(panel, (text) => withFields(text, owner, { font_url }))}
-          onBrowse={() => browse({ accept: ".ttf,.otf,.woff,.woff2" }, addFiles)}
+          onBrowse={() => browse({ accept: FONT_FILES }, addFiles)}
         />
       );
     if (kind === "url" && !asExpression)

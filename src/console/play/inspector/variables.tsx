@@ -3,16 +3,19 @@ import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 import { changeValues } from "../commands/command";
+import { usersOfFont, withFontFor } from "../commands/fonts";
 import { entering } from "../document/bindings";
-import { type Values, type Variable, asText, pathOf, valueAt } from "../document/composition";
+import { type Values, type Variable, asText, containerAt, pathOf, valueAt } from "../document/composition";
+import { isExpression } from "../document/fields";
 import { wordsOf } from "../document/labels";
+import { addFiles } from "../shell/drops";
 import { run } from "../state/dispatch";
 import * as store from "../state/store";
 import { IconButton } from "../widgets/icons";
-import { MediaInput } from "../widgets/media";
+import { MediaInput, browse, useSource } from "../widgets/media";
 import { Swatch } from "./colors";
 import { showDeclaration } from "./declaration";
-import { FontInput } from "./fonts";
+import { FONT_FILES, FontInput } from "./fonts";
 import { TableImport } from "./table";
 
 /** A text with a longer example or default gets a row of its own. */
@@ -84,6 +87,35 @@ const NOTATIONS = new Map([
   ["duration", "mm:ss"],
 ]);
 
+interface FontVariableProps {
+  id: string;
+  fonts: string[];
+  family: string;
+  location: JSONPath;
+}
+
+/** A variable holds a family, so a font file is written into the design, until a family is picked again. */
+function FontVariable({ id, fonts, family, location }: FontVariableProps): JSX.Element {
+  const template = store.template.value ?? {};
+  const variable = location.length === 1 ? String(location[0]) : undefined;
+  const urls = variable ? usersOfFont(template, variable).map((path) => containerAt(template, path)?.font_url) : [];
+  // A placeholder is the template's own variable for a font file.
+  const file = urls.every((url) => url === urls[0]) && !isExpression(template, urls[0]) ? asText(urls[0]) : "";
+  const { name } = useSource(file);
+  function pick(font: string): void {
+    run(({ text, selected }) => ({
+      text: variable && file ? withFontFor(text, variable) : text,
+      selected,
+      enter: entering(template, location, font),
+    }));
+  }
+  const files = variable && {
+    onPickFile: (url: string) => run(({ text, selected }) => ({ text: withFontFor(text, variable, url), selected })),
+    onBrowse: () => browse({ accept: FONT_FILES }, (files) => addFiles(files, { fontVariable: variable })),
+  };
+  return <FontInput {...{ id, fonts, variable, ...files }} value={name || family} onPick={pick} />;
+}
+
 export function ValueControl({
   id,
   label,
@@ -120,14 +152,7 @@ export function ValueControl({
     );
   // Only `withFontOptions` gives a text options.
   if (type === "text" && choices)
-    return (
-      <FontInput
-        id={id}
-        fonts={choices}
-        value={asText(value ?? fallback)}
-        onPick={(font) => setValue(location, font)}
-      />
-    );
+    return <FontVariable id={id} fonts={choices} family={asText(value ?? fallback)} location={location} />;
   if (choices)
     control = (
       <select {...props} value={asText(value)}>

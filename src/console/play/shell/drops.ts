@@ -6,6 +6,7 @@ import { type Mapping, type Rows, finderOf, isCsv, splitPath, withMedia } from "
 import { decodeUnicode } from "../batches/sheet";
 import type { Command, Context } from "../commands/command";
 import { isLogo, withFile, withInset, withSource, withTypeFor } from "../commands/files";
+import { withFontFor } from "../commands/fonts";
 import { onPage, sceneInView } from "../commands/presets";
 import { covers } from "../commands/sequence";
 import { entering } from "../document/bindings";
@@ -17,15 +18,18 @@ import {
   childrenOf,
   compositionOf,
   elementsOf,
+  isContainer,
   isObject,
+  isWithin,
   labelOf,
   parse,
   valueAt,
 } from "../document/composition";
 import type { Vector } from "../document/geometry";
-import { listOf } from "../document/labels";
+import { listOf, wordsOf } from "../document/labels";
 import { successorsOf } from "../document/matching";
 import { described } from "../document/media";
+import { isSolid } from "../document/placement";
 import { sharedValues } from "../document/values";
 import { open } from "../projects/documents";
 import { run, runOrThrow } from "../state/dispatch";
@@ -54,6 +58,9 @@ interface Target {
   fillsCanvas?: boolean;
   /** The playhead, if one file was pasted, or dropped on the preview. */
   time?: number;
+  /** For a font: the variable whose field it was dropped on, or else the text or card under the pointer. */
+  fontVariable?: string;
+  fontOwner?: string;
 }
 
 /** What a drop at the pointer would do. */
@@ -87,8 +94,20 @@ function namedSlot(name: RegExp): Slot | undefined {
   return path ? slotAt(path) : undefined;
 }
 
+function fontCommand(upload: Upload, { fontVariable, fontOwner }: Target): Command {
+  return (context) => {
+    if (fontVariable) {
+      const note = `${described(upload).name} now replaces “${wordsOf(fontVariable)}” wherever that is used.`;
+      return { text: withFontFor(context.text, fontVariable, upload.source_url), selected: context.selected, note };
+    }
+    const isElsewhere = fontOwner && !context.selection.some((path) => isWithin(fontOwner, path));
+    return withFile(isElsewhere ? { ...context, selected: fontOwner, selection: [fontOwner] } : context, upload);
+  };
+}
+
 async function commandFor(file: File, upload: Upload, target: Target): Promise<Command> {
   const { name, kind } = described(upload);
+  if (kind === "font") return fontCommand(upload, target);
   const role = kind === "image" && (await isLogo(file)) ? "logo" : undefined;
   const composition = store.composition.value ?? {};
   const isDesign =
@@ -233,6 +252,27 @@ export function addFiles(files: File[], target: Target = {}): void {
   });
 }
 
+/** A drop on a text of a card means the card. */
+function fontTargetOf({ target, clientX, clientY }: DragEvent): Target {
+  const dataOf = (selector: string): DOMStringMap | undefined =>
+    (target as HTMLElement).closest<HTMLElement>(selector)?.dataset;
+  const hits = document
+    .elementsFromPoint(clientX, clientY)
+    .flatMap((hit) => placements.value[Number((hit as SVGElement).dataset.index)] ?? []);
+  const text = hits.find(({ element }) => element.type === "text");
+  const card = placements.value.findLast(
+    (one) =>
+      isContainer(one.element) &&
+      isSolid(one) &&
+      !one.fillsCanvas &&
+      isWithin((text ?? hits[0])?.box.path ?? "", one.box.path),
+  );
+  return {
+    fontVariable: dataOf("[data-font-variable]")?.fontVariable,
+    fontOwner: dataOf("[role=treeitem]")?.path ?? (card ?? text)?.box.path,
+  };
+}
+
 /** One file replaces the picture under the pointer, also through a text, or the source of a row of the list. */
 function targetOf({ target, clientX, clientY, dataTransfer }: DragEvent): Target {
   const canvas = (target as HTMLElement).closest(".frame")?.querySelector(".boxes")?.getBoundingClientRect();
@@ -268,5 +308,5 @@ export function onDrop(event: DragEvent): void {
   onDragLeave();
   if (!event.dataTransfer?.files.length || event.defaultPrevented) return;
   event.preventDefault();
-  addFiles([...event.dataTransfer.files], targetOf(event));
+  addFiles([...event.dataTransfer.files], { ...targetOf(event), ...fontTargetOf(event) });
 }

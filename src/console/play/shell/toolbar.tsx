@@ -5,7 +5,7 @@ import { Dialog } from "../../shared/components";
 import { usePoll } from "../../shared/hooks";
 import { inserted } from "../commands/arrange";
 import { transcribe, withVoice, withWaveform } from "../commands/captions";
-import { type MotionRoles, withEffect, withMotion } from "../commands/catalogue";
+import { type MotionRoles, addEffect, addMotion } from "../commands/catalogue";
 import type { Command } from "../commands/command";
 import { PRESETS, SHAPES, onPage, withPreset } from "../commands/presets";
 import { withClip } from "../commands/sequence";
@@ -68,7 +68,7 @@ function applyEffect(type: string): void {
     isContainer(elements.get(store.selected.value)) ||
     [...elements.values()].some((one) => FOOTAGE.includes(one.type))
   )
-    return apply((context) => withEffect(context, type));
+    return apply(addEffect(type));
   close();
   ui.task(async () => {
     const { source_url } = await uploadForDocument(await sampleFile("media/photo-1.jpg"));
@@ -137,7 +137,7 @@ export function Toolbar({ capabilities }: { capabilities: Capabilities }): JSX.E
       <MotionPicker
         names={motions.supported}
         roles={roles}
-        onPick={(type, role) => apply((context) => withMotion(context, type, role, roles))}
+        onPick={(type, role) => apply(addMotion(type, role, roles))}
         onClose={close}
       />,
     );
