@@ -47,6 +47,8 @@ import { ValueControl, enteredAt } from "./variables";
 const WEIGHTS = ["Thin", "Extra light", "Light", "Regular", "Medium", "Semibold", "Bold", "Extra bold", "Black"];
 /** A longer value gets a row of its own. */
 const SHORT_VALUE = 16;
+/** These quote a variable that the video shows, so typing in them must not change its value. */
+const OFF_SCREEN = ["output_filename", "metadata", "destination"];
 const NO_PLACEHOLDERS: JSONPath = ["variables", "values", "let", "repeat"];
 
 /** What all fields of the panel share. */
@@ -124,9 +126,11 @@ export function Property({ panel, location, label, field, value: stated, onFocus
   const isFormula = isExpression(composition, written);
   const shown = isFormula || isExpression(composition, field.fallback) ? shownAt(selected, inner) : undefined;
   const fallback = isExpression(composition, field.fallback) ? shown?.value : field.fallback;
-  const binding = isFormula && !showsFormula && !typing ? shown?.binding : undefined;
+  const isOffScreen = isFormula && !selected && OFF_SCREEN.includes(String(location[0]));
+  const binding = isFormula && !showsFormula && !typing && !isOffScreen ? shown?.binding : undefined;
   // A text with words of its own is edited with its placeholders.
-  const asExpression = showsFormula || (isFormula && !binding && kind === "text" && !isComputed(written));
+  const asExpression =
+    showsFormula || isOffScreen || (isFormula && !binding && kind === "text" && !isComputed(written));
   const value = isFormula && !asExpression && !typing ? (shown?.value ?? undefined) : current;
   const branch = asExpression ? undefined : (typing ?? shown)?.branch;
   // It is fixed, so that fields do not move under the pointer.
