@@ -90,7 +90,7 @@ test("a row renders its cells, then entered values of any length, and never an e
   for (const length of [1, 8000]) {
     await field(page, "Long").fill("€".repeat(length));
     await dropRows(page, "name,typed\nAna,\nBo,cell");
-    await expect(page.getByRole("term")).toHaveText(["Typed", "Emptied", "Long"]);
+    await expect(page.getByLabel("Values from the form").getByRole("term")).toHaveText(["Typed", "Emptied", "Long"]);
     await expect(page.getByLabel("Values from the form")).toContainText("A&BThe file overrides it in 1 row.");
     await button(page, "Start 2 renders").click();
     await expect(page.getByRole("listitem")).toHaveText([

@@ -15,17 +15,20 @@ import { useAction } from "../../shared/hooks";
 import { type Composition, isAudio, steps, valueAt } from "../document/composition";
 import { listOf } from "../document/labels";
 import { deliveryFields, undelivered } from "../document/requests";
+import { without } from "../document/values";
 import { tasks } from "../state/ui";
 import { NamedValue } from "../widgets/value";
 import { Warnings } from "../widgets/warnings";
+import { inDialogTerms } from "./advice";
 import { Columns } from "./columns";
 import { Grid } from "./grid";
 import { Matches } from "./matches";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
 import { FormulaFields, type RowFormulas, queryOf } from "./row-formulas";
-import { type BatchInput, type Mapping, type Rows, postBatch } from "./rows";
+import { type BatchInput, type Mapping, type Rows, postBatch, withFileNames } from "./rows";
 import { Running } from "./running";
+import { ShownValues, unfilledExamples } from "./shown-values";
 import "./batch.css";
 
 interface Validation {
@@ -100,9 +103,10 @@ export function BatchDialog({
   const [visited, setVisited] = useState<number>();
   const [delivers, setDelivers] = useState(false);
   const action = useAction();
-  const submitted = delivers ? input : { ...input, template: undelivered(template, "render") };
+  const named = withFileNames(input);
+  const submitted = delivers ? named : { ...named, template: undelivered(named.template, "render") };
   const options =
-    (numbersDuplicates ? "&number_duplicates=true" : "") +
+    (numbersDuplicates || named !== input ? "&number_duplicates=true" : "") +
     (skipsInvalid ? "&skip_invalid=true" : "") +
     (groupBy && `&group_by=${encodeURIComponent(groupBy)}`) +
     queryOf(formulas);
@@ -110,7 +114,10 @@ export function BatchDialog({
   const hasProofs = !!checked?.valid && !isAudio(template);
   const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
-  const failures = checked?.violations.filter(({ severity }) => severity === "error") ?? [];
+  const violations = checked?.violations.map(inDialogTerms) ?? [];
+  const failures = violations.filter(({ severity }) => severity === "error");
+  const computed = Object.keys(formulas.columns).filter((name) => formulas.columns[name]?.trim());
+  const examples = unfilledExamples(input, computed);
   // The server's advice for a local path is meant for API clients.
   const lacksFile = ({ path }: Problem): boolean => rows.missing.length > 0 && isMediaCell(template, path ?? "");
   const errors = failures.filter((problem) => !lacksFile(problem));
@@ -121,7 +128,7 @@ export function BatchDialog({
   const metadata = new URLSearchParams({ metadata: JSON.stringify({ file: rows.file.name }) }).toString();
   // The proofs list their warnings with the rows, and a running batch has its own.
   const proved = new Set(proofs.all.flatMap(({ findings = [] }) => findings.map(({ code }) => code)));
-  const warnings = checked?.violations.filter(({ severity, code }) => severity !== "error" && !proved.has(code)) ?? [];
+  const warnings = violations.filter(({ severity, code }) => severity !== "error" && !proved.has(code));
   const start = (): void =>
     action.run(async () => setId((await postBatch<Batch>(submitted, `${options}&${metadata}`)).id));
   function open(proof: Proof): void {
@@ -193,7 +200,11 @@ export function BatchDialog({
           {!!template.output_filename && !numbersDuplicates && errors.some(({ code }) => code === "conflict") && (
             <button onClick={() => setNumbersDuplicates(true)}>Number duplicate file names</button>
           )}
-          <SharedValues input={input} rows={checked?.rows ?? []} />
+          <ShownValues input={input} examples={examples} />
+          <SharedValues
+            input={{ ...input, shared: without(input.shared, Object.keys(examples)) }}
+            rows={checked?.rows ?? []}
+          />
           {hasProofs && (
             <Grid
               template={template}

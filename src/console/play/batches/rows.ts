@@ -13,7 +13,7 @@ import { type Composition, type Values, type Variable, asText } from "../documen
 import { without } from "../document/values";
 import { type OnProgress, sampleUrl, upload } from "../state/upload";
 import { groupBy } from "../widgets/warnings";
-import { readSheet } from "./sheet";
+import { filledBy, readSheet } from "./sheet";
 
 const SAMPLE_PATH = /^media\/[\w-]+\.\w+$/;
 /** Each path that is not among the examples costs a request. */
@@ -65,6 +65,17 @@ export interface BatchInput {
 export function firstText({ variables }: Composition, values?: Values | null): string {
   const texts = Object.entries(variables ?? {}).filter(([, { type }]) => type === "text");
   return texts.map(([name]) => asText(values?.[name])).find(Boolean) ?? "";
+}
+
+/** Names the files by their row's first text, if the template does not name them. */
+export function withFileNames(input: BatchInput): BatchInput {
+  const { template, rows } = input;
+  const variables = template.variables ?? {};
+  const name = filledBy(rows.columns, variables).find((name) => variables[name]?.type === "text");
+  if (template.output_filename || !name) return input;
+  // Without dots, no cell can end in an extension.
+  const output_filename = `{{ (${name} or '')|replace('.', ' ')|truncate(40, true, '')|trim or 'video' }}`;
+  return { ...input, template: { ...template, output_filename } };
 }
 
 /** Whether it is CSV, or a workbook that becomes CSV. */

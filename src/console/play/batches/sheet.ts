@@ -79,6 +79,19 @@ function typesByHeader(variables: Record<string, Variable | null>): Map<string, 
   return types;
 }
 
+/** The variables that these headers fill, in their order. */
+export function filledBy(headers: string[], variables: Record<string, Variable | null>): string[] {
+  const entries = Object.entries(variables).map(([name, variable]) => ({
+    name,
+    isList: variable?.type === "list",
+    known: typesByHeader({ [name]: variable }),
+  }));
+  return headers.flatMap((header) => {
+    const matches = entries.filter(({ known }) => known.has(canonical(header)));
+    return (matches.find(({ isList }) => !isList) ?? matches[0])?.name ?? [];
+  });
+}
+
 /** As on the server, the header and its delimiter are those that name the most variables. */
 export async function readSheet(file: File, variables: Record<string, Variable>): Promise<Sheet> {
   const bytes = new Uint8Array(await file.arrayBuffer());

@@ -1,0 +1,71 @@
+/** The values that the preview shows, but that neither the file nor the form gives a batch. */
+import type { JSX } from "preact";
+import { changeValues } from "../commands/command";
+import type { Values } from "../document/composition";
+import { wordsOf } from "../document/labels";
+import { without } from "../document/values";
+import { showBatch } from "../shell/drops";
+import { run } from "../state/dispatch";
+import * as store from "../state/store";
+import { NamedValue } from "../widgets/value";
+import type { BatchInput } from "./rows";
+import { filledBy } from "./sheet";
+
+function isEqual(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+/** The examples that differ from what a row would get. `computed` names the variables that formulas fill. */
+export function unfilledExamples({ template, rows }: BatchInput, computed: string[]): Values {
+  const variables = template.variables ?? {};
+  const filled = filledBy([...rows.columns, ...computed], variables);
+  const typed = store.typed.value;
+  const examples = Object.entries(variables).flatMap(([name, variable]) => {
+    const example = variable?.example ?? undefined;
+    const isShown = Object.hasOwn(typed, name) ? isEqual(typed[name], example) : template.values?.[name] === undefined;
+    const isLost = example !== undefined && !isEqual(example, variable?.default) && !filled.includes(name);
+    return isShown && isLost ? [[name, example] as const] : [];
+  });
+  return Object.fromEntries(examples);
+}
+
+/** They may be a gallery's samples, so each is used only once it is ticked. */
+export function ShownValues({ input, examples }: { input: BatchInput; examples: Values }): JSX.Element | null {
+  const names = Object.keys(examples);
+  if (!names.length) return null;
+  const isUsed = (name: string): boolean => Object.hasOwn(store.typed.value, name);
+  function enter(change: (entered: Values) => Values): void {
+    run(changeValues(change));
+    showBatch(input.rows);
+  }
+  function toggle(name: string): void {
+    const wasUsed = isUsed(name);
+    enter((entered) => (wasUsed ? without(entered, [name]) : { ...entered, [name]: examples[name] }));
+  }
+  return (
+    <section class="shared shown" aria-label="Shown values">
+      <div class="row">
+        <h3>Shown values that no column fills</h3>
+        <span class="muted grow">The rows get only those that you tick.</span>
+        <button disabled={names.every(isUsed)} onClick={() => enter((entered) => ({ ...entered, ...examples }))}>
+          Use all
+        </button>
+      </div>
+      <div class="row">
+        {names.map((name) => (
+          <label key={name} class="row">
+            <input
+              type="checkbox"
+              aria-label={`Use ${wordsOf(name)}`}
+              checked={isUsed(name)}
+              onChange={() => toggle(name)}
+            />
+            <dl>
+              <NamedValue name={name} variable={input.template.variables?.[name]} value={examples[name]} />
+            </dl>
+          </label>
+        ))}
+      </div>
+    </section>
+  );
+}
