@@ -24,18 +24,16 @@ const SECTIONS: Record<string, Record<string, string>> = {
   video: { Picture: PICTURE, Playback: `in_point out_point speed ${AUDIO}`, ...PLACED, Color: COLOR },
   media: { Picture: PICTURE, Playback: "volume muted", ...PLACED, Color: COLOR },
   audio: { Audio: `source_url speech ${AUDIO}`, Timing: "time duration in_point out_point visible" },
-  shape: { Shape: "qr fill border_radius stroke stroke_width", ...PLACED },
+  shape: { Shape: "qr backdrop_blur fill border_radius stroke stroke_width", ...PLACED },
   waveform: { Waveform: "style color bars", ...PLACED },
   box: { Box: "background_color border_radius flex_direction gap justify_content align_items padding", ...PLACED },
   scene: { Scene: "background_color", ...PLACED },
 };
 /** A section has these only while they are set. */
-const IF_SET = "text spans counter captions_url word_animation speech qr stroke_color".split(" ");
+const IF_SET = "text spans counter captions_url word_animation speech qr stroke_color backdrop_blur".split(" ");
 /** These differ between the elements of a selection. */
 const INDIVIDUAL =
-  "text spans counter captions_url source_url speech qr x y width height time visible in_point out_point".split(
-    " ",
-  );
+  "text spans counter captions_url source_url speech qr x y width height time visible in_point out_point".split(" ");
 
 export const LABELS: Record<string, string> = {
   alpha: "Transparent",

@@ -184,7 +184,7 @@ export function Toolbar({ capabilities }: { capabilities: Capabilities }): JSX.E
       <hr />
       <IconButton icon="shape" label="Add shape" caption="Shape" onClick={showShapes} />
       <IconButton icon="image" label="Add image" caption="Image" onClick={addImage} />
-      {(["box", "scene"] as const).map(preset)}
+      {(["blur", "box", "scene"] as const).map(preset)}
     </div>
   );
 }

@@ -38,6 +38,7 @@ const ICONS = {
   image: "M2 3h12v10H2zM2 11l4-4 6 6M11 6h.1",
   video: "M2 3h12v10H2zM6.5 6v4L10 8z",
   audio: "M2 7v2M5 4v8M8 2v12M11 5v6M14 7v2",
+  blur: "M8 2c2.5 3 4 5.2 4 7.5a4 4 0 01-8 0C4 7.2 5.5 5 8 2z",
   box: "M2.5 2.5h11v11h-11zM5 6h6M5 10h4",
   scene: "M2 3h12v10H2zM2 6.5h12M6.5 3L5 6.5M11 3L9.5 6.5",
   voice: "M6 4a2 2 0 014 0v3.5a2 2 0 01-4 0zM3.5 7.5a4.5 4.5 0 009 0M8 12v2",
