@@ -1,5 +1,5 @@
 /**
- * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize, and a double click
+ * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize and rotate, and a double click
  * edits a text or reframes a picture.
  */
 import type { JSX } from "preact";
@@ -12,11 +12,13 @@ import {
   type Outcome,
   type Snapping,
   canReframe,
+  canRotate,
   handlesOf,
   isPannable,
   move,
   pan,
   resize,
+  rotate,
 } from "../commands/gestures";
 import { asText, isContainer, isWithin, labelOf } from "../document/composition";
 import {
@@ -46,6 +48,7 @@ import { editWords } from "./words";
 
 /** In CSS pixels. */
 const SNAP_DISTANCE = 6;
+const KNOB_DISTANCE = 26;
 const REFRAMING =
   "A drag moves this picture within its frame. Raise its Zoom for more room, or hold Alt to move the frame.";
 
@@ -117,6 +120,28 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     }
     return { onMove: (pointer) => setGesture(pointer && outcomeOf(pointer)), onEnd };
   }
+  /** The rotation handle is above the element, or below it at the edge of the canvas. */
+  function knobOf({ outline }: Placement): Vector {
+    const [, down] = outline.sides;
+    const [x, y] = add(pointAt(outline, [0.5, 0]), times(down, -KNOB_DISTANCE / zoom() / (Math.hypot(...down) || 1)));
+    const isAbove = x > 0 && x < layout.width && y > 0 && y < layout.height;
+    return isAbove ? [x, y] : add(times(outline.centre, 2), [-x, -y]);
+  }
+  function turnOf(placement: Placement): Drag {
+    const scale = zoom();
+    const knob = knobOf(placement);
+    function outcomeOf({ by, altKey }: Pointer): Outcome & Motion {
+      const outcome = rotate(placement, knob, times(by, 1 / scale), { others: [], distance: altKey ? 0 : 1 });
+      return { ...outcome, isPan: false, paths: [placement.box.path], move: mapping(outcome.from, outcome.quad) };
+    }
+    return {
+      onMove: (pointer) => setGesture(pointer && outcomeOf(pointer)),
+      onEnd(pointer) {
+        const { fields } = outcomeOf(pointer);
+        run(({ text, selected }) => ({ text: withPlace(text, placement, fields), selected }));
+      },
+    };
+  }
   function startMarquee(down: PointerEvent, onClick: () => void): void {
     const { left = 0, top = 0 } = surface.current?.getBoundingClientRect() ?? {};
     const onCanvas = (point: Vector): Vector => times(add(point, [-left, -top]), 1 / zoom());
@@ -155,6 +180,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     return { left: within(x / layout.width), top: within(y / layout.height), translate };
   }
   const extent = marquee ?? (gesture ?? chosen)?.quad;
+  const knob = chosen && canRotate(chosen) ? knobOf(chosen) : undefined;
   const isPanPending = panned && panned.frame === frame && panned.step === store.present.value.id;
   return (
     <div class="boxes" ref={surface}>
@@ -205,6 +231,14 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
               onPointerDown={(event) => drag(event, dragOf(chosen, selection, handle))}
             />
           ))}
+          {knob && (
+            <b
+              class="knob"
+              title="Rotate"
+              style={{ left: percent(knob[0] / layout.width), top: percent(knob[1] / layout.height) }}
+              onPointerDown={(event) => drag(event, turnOf(chosen))}
+            />
+          )}
         </div>
       )}
     </div>

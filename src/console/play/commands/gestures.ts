@@ -12,7 +12,9 @@ import {
   linesOf,
   perAxis,
   pointAt,
+  rotated,
   scaled,
+  times,
   toBasis,
 } from "../document/geometry";
 import { DEFAULT_FONT_SIZE, inUnitOf, quantity, toPixels } from "../document/lengths";
@@ -21,6 +23,9 @@ import { MARGINS, POSITION, type Placement, SIZE, isDraggable, isGroup, marginsO
 /** A drag with a smaller slope stays on its axis. */
 const AXIS_SLOPE = 0.1;
 const MIN_SIZE = 4;
+/** In degrees. */
+const ANGLE_STEP = 45;
+const ANGLE_SNAP = 3;
 
 const HANDLES: Record<string, Vector> = {
   n: [0.5, 0],
@@ -219,6 +224,25 @@ export function handlesOf({ box, element, quad, outline, stated, anchor, isFree,
     const isUsable = axes.every((axis) => isResizable(axis) && at[axis] !== pivot[axis]);
     return isUsable ? [{ name, at, axes, quad, pivot }] : [];
   });
+}
+
+export function canRotate({ element, animated, fillsCanvas }: Placement): boolean {
+  return !fillsCanvas && (animated.includes("z_rotation") || isDraggable(element, "z_rotation"));
+}
+
+/** Turns an element about its anchor, as the pointer moves by `pointer` from `start`. */
+export function rotate(placement: Placement, start: Vector, pointer: Vector, { distance }: Snapping): Outcome {
+  const { element, quad, outline, anchor } = placement;
+  const pivot = pointAt(quad, anchor);
+  function degreesOf(point: Vector): number {
+    const [x, y] = add(point, times(pivot, -1));
+    return (Math.atan2(y, x) * 180) / Math.PI;
+  }
+  const previous = quantity(element.z_rotation)?.amount ?? 0;
+  const turn = ((degreesOf(add(start, pointer)) - degreesOf(start) + 540) % 360) - 180;
+  const nearest = Math.round((previous + turn) / ANGLE_STEP) * ANGLE_STEP;
+  const angle = distance && Math.abs(previous + turn - nearest) < ANGLE_SNAP ? nearest : Math.round(previous + turn);
+  return { from: outline, quad: rotated(outline, angle - previous, pivot), guides: [], fields: { z_rotation: angle } };
 }
 
 function sizeFields({ box, element, layout, stated, size }: Placement, axes: Axis[], factor: number): Values {

@@ -11,7 +11,18 @@ import {
 } from "./composition";
 import { type SourceLength, estimateTimes } from "./estimate-times";
 import { resolved } from "./formulas";
-import { type Vector, add, cornersOf, fromBasis, mapping, perAxis, pointsOf, scaled } from "./geometry";
+import {
+  type Vector,
+  add,
+  cornersOf,
+  fromBasis,
+  mapping,
+  perAxis,
+  pointAt,
+  pointsOf,
+  rotated,
+  scaled,
+} from "./geometry";
 import { posed } from "./keyframes";
 import type { Box, Known, Layout, Span } from "./layout";
 import { DEFAULT_FONT_SIZE, quantity, toPixels } from "./lengths";
@@ -45,7 +56,8 @@ function changeOf(placement: Placement, edited: Element): { by: Vector; move: Mo
     const derived = edited[SIZE[axis]] === "auto" ? growth[axis ? 0 : 1] : 1;
     return (growth[axis] ?? derived ?? 1) * ratio("scale", 100);
   });
-  const { centre, sides } = scaled(quad, factors, anchor);
+  const turn = (quantity(edited.z_rotation)?.amount ?? 0) - (quantity(element.z_rotation)?.amount ?? 0);
+  const { centre, sides } = rotated(scaled(quad, factors, anchor), turn, pointAt(quad, anchor));
   return { by, move: mapping(quad, { centre: add(centre, fromBasis(axes, by)), sides }) };
 }
 

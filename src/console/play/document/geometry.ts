@@ -53,6 +53,14 @@ export function scaled(quad: Quad, factors: Vector, pivot: Vector): Quad {
   return { centre: pointAt(quad, centre), sides: perAxis((axis) => times(quad.sides[axis], factors[axis])) };
 }
 
+/** Turns clockwise about a point. */
+export function rotated({ centre, sides }: Quad, degrees: number, pivot: Vector): Quad {
+  const cos = Math.cos((degrees * Math.PI) / 180);
+  const sin = Math.sin((degrees * Math.PI) / 180);
+  const turned = ([x, y]: Vector): Vector => [x * cos - y * sin, x * sin + y * cos];
+  return { centre: add(pivot, turned(add(centre, times(pivot, -1)))), sides: perAxis((axis) => turned(sides[axis])) };
+}
+
 /** The centre and both edges of the bounding box. */
 export function linesOf({ centre, sides }: Quad, axis: Axis): number[] {
   const half = (Math.abs(sides[0][axis]) + Math.abs(sides[1][axis])) / 2;
