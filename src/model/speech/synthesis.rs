@@ -208,6 +208,14 @@ impl Utterance {
         Pronounced::of(self).characters()
     }
 
+    /// The length of what its voice says, with numbers, prices and dates in English words. Other languages are similar.
+    pub fn spoken_characters(&self) -> usize {
+        let items = Pronounced::of(self).items();
+        let items: Vec<String> = items.into_iter().map(|(_, spoken)| spoken).collect();
+        let spoken = framelane_notation::english(&items).concat();
+        spoken.trim().chars().count()
+    }
+
     /// Its calls, in order. A provider gets the whole text; a local voice gets chunks of sentences.
     pub fn requests(&self) -> Vec<SynthesisRequest> {
         let pronounced = Pronounced::of(self);
@@ -292,6 +300,16 @@ mod tests {
 
     use super::*;
     use crate::composition::example;
+
+    #[test]
+    fn the_spoken_length_counts_numbers_as_words() {
+        let length = |text: &str| {
+            let utterance: Utterance = example(&json!({"text": text}));
+            utterance.spoken_characters()
+        };
+        assert_eq!(length("Call today."), "Call today.".len());
+        assert_eq!(length("Only $45."), "Only forty-five dollars.".len());
+    }
 
     #[test]
     fn pronunciations_replace_whole_words_once() {

@@ -1,6 +1,6 @@
 /** Makes the pictures last as long as a voice. */
 import { chainOf, clipsOf, isNarration, isSingle, named } from "../document/clips";
-import { type Composition, childrenOf, parse, steps } from "../document/composition";
+import { type Composition, type Element, childrenOf, parse, steps } from "../document/composition";
 import { withFields } from "../document/json";
 import type { Layout, Span } from "../document/layout";
 import { type Command, layoutOf, rounded, spanOf } from "./command";
@@ -9,12 +9,16 @@ function lastOf(layout: Layout, isWanted: (path: string) => unknown): Span | und
   return layout.elements.filter(({ path }) => isWanted(path)).sort((one, other) => other.end - one.end)[0];
 }
 
+export function voicesOf(composition: Composition): Map<string, Element> {
+  return new Map(
+    [...childrenOf(composition, "")].filter(([, one]) => isSingle(one) && (one.speech ?? isNarration(one))),
+  );
+}
+
 /** The narration that outlasts the last clip, and by how long. */
 export function overhangOf(composition: Composition, layout: Layout): { path: string; seconds: number } | undefined {
   const clips = clipsOf(composition, "");
-  const voices = new Map(
-    [...childrenOf(composition, "")].filter(([, one]) => isSingle(one) && (one.speech ?? isNarration(one))),
-  );
+  const voices = voicesOf(composition);
   const clip = lastOf(layout, (path) => clips.has(path));
   const voice = lastOf(layout, (path) => voices.has(path));
   if (!clip || !voice || !isSingle(clips.get(clip.path))) return undefined;

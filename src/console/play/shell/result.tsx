@@ -3,6 +3,9 @@ import { type DryRun, type Render, isActive, request } from "../../shared/api";
 import { Alert, Badge, Dialog, Player, Progress } from "../../shared/components";
 import { duration } from "../../shared/format";
 import { useAction, usePoll } from "../../shared/hooks";
+import type { Command } from "../commands/command";
+import { fitClipsTo, overhangOf, voicesOf } from "../commands/slideshow";
+import { clipsOf } from "../document/clips";
 import { type Composition, type Values, parse, valueAt } from "../document/composition";
 import { withPhrase } from "../document/failure";
 import { isExpression } from "../document/fields";
@@ -10,7 +13,7 @@ import { withValue } from "../document/json";
 import { listOf } from "../document/labels";
 import { STILL_TIME, deliveryFields, isStill, undelivered } from "../document/requests";
 import { run, settled } from "../state/dispatch";
-import { expanded, layout, redraw } from "../state/preview";
+import { expanded, inspect, layout, redraw } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { Warnings } from "../widgets/warnings";
@@ -31,8 +34,42 @@ function timeInView(): number {
   return Math.max(0, Math.min(ui.time.value, duration - 1 / frame_rate));
 }
 
+/** Asks before a render whose voice would continue over black. */
+function Overhang({ path, seconds }: { path: string; seconds: number }): JSX.Element {
+  function proceed(command?: Command): void {
+    ui.closeDialog();
+    if (command) run(command);
+    renderNow();
+  }
+  return (
+    <Dialog title="The voice is longer than the pictures" onClose={ui.closeDialog}>
+      <p>It continues for about {seconds.toFixed(1)} s after the last picture.</p>
+      <div class="row">
+        <button class="primary" onClick={() => proceed(fitClipsTo(path))}>
+          Fit the pictures and render
+        </button>
+        <button onClick={() => proceed()}>Render as it is</button>
+      </div>
+    </Dialog>
+  );
+}
+
 export function submit(): void {
   if (ui.tasks.value || ui.dialog.value || (ui.batch.value && !store.row.value)) return;
+  const composition = store.composition.value ?? {};
+  if (!voicesOf(composition).size || !clipsOf(composition, "").size || isStill(composition.output_format))
+    return renderNow();
+  ui.task(async () => {
+    await settled();
+    // The preview may not have the latest script yet.
+    const exact = await inspect(store.text.value, store.values.value, 0).catch(() => undefined);
+    const overhang = exact?.layout && overhangOf(store.composition.value ?? {}, exact.layout);
+    if (overhang) ui.dialog.value = <Overhang {...overhang} />;
+    else renderNow();
+  });
+}
+
+function renderNow(): void {
   ui.task(async () => {
     await settled();
     const body = parse(store.text.value);

@@ -190,7 +190,7 @@ impl Track {
         reason = "the text's length is limited"
     )]
     async fn estimate(&mut self, utterance: &Utterance, timing: Timing) -> io::Result<()> {
-        let seconds = utterance.characters() as f64 / CHARACTERS_PER_SECOND / utterance.rate
+        let seconds = utterance.spoken_characters() as f64 / CHARACTERS_PER_SECOND / utterance.rate
             + utterance.pause_seconds();
         self.sample_rate = Some(SILENCE_RATE);
         self.samples = (seconds * f64::from(SILENCE_RATE)) as u32;
