@@ -17,7 +17,10 @@ const ACTIONS: Record<string, string> = {
 export function Nodes(): JSX.Element {
   const nodes = usePoll<NodeList>("admin/v1/nodes");
   const action = useAction(nodes.reload);
-  function change({ id, state }: Node): void {
+  function change({ id, state, name }: Node): void {
+    const isLast = !nodes.data?.data.some((other) => other.id !== id && other.state === "ready");
+    const question = `Drain ${name ?? id}? No other node is ready, so renders wait until you undrain it.`;
+    if (ACTIONS[state] === "Drain" && isLast && !confirm(question)) return;
     action.run(() => request("POST", `admin/v1/nodes/${id}/${ACTIONS[state]?.toLowerCase()}`));
   }
   return (

@@ -15,11 +15,15 @@ export function Alert({ error }: { error?: ApiError | Problem | null }): JSX.Ele
   if (!error) return null;
   // The details repeat the violation that follows the count.
   const heading = /^The request has \d+ violations?\./.exec(error.message)?.[0] ?? error.message;
+  const details = error.details ?? [];
+  // Only the path of such a detail is news.
+  const repeated = details.filter((detail) => detail.message === error.message);
   return (
     <div class="notice bad" role="alert">
       {!(error instanceof Error) && <code>{error.code} </code>}
+      {repeated.map(({ path }) => path && <code>{path} </code>)}
       {heading}
-      <Problems problems={error.details?.filter((detail) => detail.message !== error.message) ?? []} />
+      <Problems problems={details.filter((detail) => !repeated.includes(detail))} />
     </div>
   );
 }
