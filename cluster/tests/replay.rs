@@ -154,6 +154,10 @@ fn write(path: &PathBuf, level: Level) {
                 _ => job.kind.task_type().is_some() && job.frames.is_some(),
             });
         }
+        if level == Level::CPU_USAGE {
+            let counters = state.counters_since("acme", Day(0));
+            is_typical = counters.contains_key(&cluster::state::CPU_MILLIS);
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -178,7 +182,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain(8..=21).map(Level) {
+    for level in (0..=5).chain(8..=22).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

@@ -116,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(21);
+    pub const NEWEST: Self = Self(22);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -144,6 +144,9 @@ impl Level {
 
     /// The first level at which a render's file is a source, and a webhook URL has credentials or over 1,024 characters.
     pub const LINKS: Self = Self(21);
+
+    /// The first level at which the CPU time of attempts counts as their workspace's usage.
+    pub const CPU_USAGE: Self = Self(22);
 
     /// The level, if this build supports it.
     ///

@@ -37,7 +37,7 @@ async fn workspaces_are_listed_by_name_with_their_usage() {
     patch(&world, &json!({"overrides": {"render_minutes": 50}})).await;
     let expected = json!({
         "name": "default", "status": "active", "keys": 0, "has_data": true,
-        "usage": {"renders": 1, "render_minutes": 0.167, "provider_characters": 40, "bytes_stored": own["bytes_stored"]},
+        "usage": {"renders": 1, "cpu_ms": 0, "render_minutes": 0.167, "provider_characters": 40, "bytes_stored": own["bytes_stored"]},
         "quota": {"render_minutes": 50, "bytes": null, "provider_characters": 900},
         "overrides": {"render_minutes": 50},
     });

@@ -26,6 +26,7 @@
 //! | 19 | setbacks: waits for origins, free faults of nodes, one change of fingerprint; restarts count as losses, with backoff and probation |
 //! | 20 | a stage without tasks pins its job to a capability; a standalone task may have a plan |
 //! | 21 | a request or an import may name a render's stored file; a webhook URL may have credentials, and 2,083 characters |
+//! | 22 | the CPU time of attempts is a usage counter |
 
 use super::State;
 use crate::command::{Outcome, Rejection};

@@ -81,7 +81,7 @@ pub use submit::IDEMPOTENCY_WINDOW_MILLIS;
 pub use tally::Tally;
 pub use upgrade::{decode, encode};
 pub(crate) use upgrade::{decode_from, encode_into};
-pub use usage::UsageRow;
+pub use usage::{CPU_MILLIS, UsageRow};
 
 use acts::Acts;
 use index::Index;

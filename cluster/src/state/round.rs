@@ -3,11 +3,12 @@
 
 use super::State;
 use super::job::task_mut;
+use super::usage::CPU_MILLIS;
 use crate::command::{
     AttemptCost, Batch, BatchOutcome, Grant, Outcome, Release, ReleaseCause, Report, Round,
     RoundOutcome,
 };
-use crate::model::RanTime;
+use crate::model::{Level, RanTime};
 
 impl State {
     pub(super) fn round(&mut self, round: Round) -> Outcome {
@@ -36,6 +37,10 @@ impl State {
             {
                 task.costs.reserve_exact(1);
                 task.costs.push((epoch, cost));
+                let workspace = job.workspace.clone();
+                if self.level >= Level::CPU_USAGE && cost.cpu_micros > 0 {
+                    self.add_to_counter(workspace, CPU_MILLIS, cost.cpu_micros.div_ceil(1000));
+                }
             }
         }
     }

@@ -8,6 +8,9 @@ use imbl::OrdMap;
 use super::State;
 use crate::model::{Day, DayUsage, Epoch, JobId, Label, Level};
 
+/// The usage counter of the CPU time that a workspace's attempts took, in milliseconds.
+pub const CPU_MILLIS: Label = Label::new("cpu_ms").expect("a valid label");
+
 /// How long a repeated report is recognised. A node repeats it until a leader has confirmed it.
 const REPEAT_WINDOW_MILLIS: u64 = 3_600_000;
 
@@ -110,13 +113,14 @@ impl State {
             self.counted.insert(epoch, self.ran);
         }
         for &(name, amount) in amounts {
-            let day = self
-                .counters
-                .entry((workspace.to_owned(), Day::of(self.now)))
-                .or_default();
-            let total = day.entry(name).or_default();
-            *total = total.saturating_add(amount);
+            self.add_to_counter(workspace.to_owned(), name, amount);
         }
+    }
+
+    pub(super) fn add_to_counter(&mut self, workspace: String, name: Label, amount: u64) {
+        let day = self.counters.entry((workspace, Day::of(self.now)));
+        let total = day.or_default().entry(name).or_default();
+        *total = total.saturating_add(amount);
     }
 
     /// The named usage counters of `workspace` from `day` on.

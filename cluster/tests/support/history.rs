@@ -511,9 +511,13 @@ fn round(
     grants: Vec<Grant>,
 ) -> Command {
     if state.level >= Level::STAGES && reports.len() > 1 {
+        let mut cost = Cost::default();
+        if state.level >= Level::CPU_USAGE {
+            cost.cpu_micros = 1_500;
+        }
         let costs = reports
             .iter()
-            .map(|report| (report.task, report.epoch, Cost::default()))
+            .map(|report| (report.task, report.epoch, cost))
             .collect();
         return Command::MeteredRound(
             Round {

@@ -1,5 +1,6 @@
 /** The building blocks of the console's pages. */
 import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
 import { Alert, Empty } from "../shared/components";
 import { type Resource, usePoll } from "../shared/hooks";
 
@@ -62,10 +63,31 @@ interface TableProps<T> {
   rows: T[];
   /** Cell renderers by column heading. */
   columns: Record<string, (row: T) => ComponentChildren>;
+  /** The columns that a click sorts by. Numbers start with the largest. */
+  sortKeys?: Record<string, (row: T) => number | string>;
   empty: string;
 }
 
-export function Table<T extends { id: string | number }>({ rows, columns, empty }: TableProps<T>): JSX.Element {
+interface Order {
+  heading: string;
+  direction: "ascending" | "descending";
+}
+
+function compare(one: number | string, other: number | string): number {
+  return typeof one === "number" ? one - Number(other) : one.localeCompare(String(other));
+}
+
+export function Table<T extends { id: string | number }>(props: TableProps<T>): JSX.Element {
+  const { columns, sortKeys = {}, empty } = props;
+  const [order, setOrder] = useState<Order>();
+  const keyOf = order && sortKeys[order.heading];
+  const sign = order?.direction === "descending" ? -1 : 1;
+  const rows = keyOf ? props.rows.toSorted((one, other) => sign * compare(keyOf(one), keyOf(other))) : props.rows;
+  function sortBy(heading: string): void {
+    const isNumeric = rows.every((row) => typeof sortKeys[heading]?.(row) === "number");
+    const descends = order?.heading === heading ? sign > 0 : isNumeric;
+    setOrder({ heading, direction: descends ? "descending" : "ascending" });
+  }
   return (
     <div class="card table" tabIndex={0}>
       {rows.length === 0 ? (
@@ -75,7 +97,9 @@ export function Table<T extends { id: string | number }>({ rows, columns, empty 
           <thead>
             <tr>
               {Object.keys(columns).map((heading) => (
-                <th>{heading}</th>
+                <th aria-sort={order?.heading === heading ? order.direction : undefined}>
+                  {sortKeys[heading] ? <button onClick={() => sortBy(heading)}>{heading}</button> : heading}
+                </th>
               ))}
             </tr>
           </thead>

@@ -18,6 +18,7 @@ const MINUTE_MS = 60_000;
 const METRICS: [Metric, ...Metric[]] = [
   { id: "minutes", label: "Render minutes", amount: (day) => day.output_ms / MINUTE_MS, format: decimal },
   { id: "renders", label: "Renders", amount: (day) => day.renders, format: decimal },
+  { id: "cpu", label: "CPU minutes", amount: (day) => (day.counters.cpu_ms ?? 0) / MINUTE_MS, format: decimal },
   { id: "bytes", label: "Output size", amount: (day) => day.bytes_out, format: bytes },
   { id: "tasks", label: "Tasks", amount: (day) => day.tasks, format: decimal },
   {

@@ -2,20 +2,29 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type AdminWorkspace, type AdminWorkspaceList, request } from "../shared/api";
 import { Alert, Badge, Dialog } from "../shared/components";
-import { decimal, plural } from "../shared/format";
+import { decimal, duration, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { Controls } from "./access";
 import { Card, Loaded, Stat, StatusFilter, Table, filter } from "./layout";
 import { Meter, QUOTAS, QuotaDialog, type WorkspaceDialogProps, quotaNote } from "./quotas";
 import { Usage } from "./usage";
 
-const PERIOD = "Renders, minutes and characters cover the last 30 days.";
+const PERIOD = "Renders, CPU time, minutes and characters cover the last 30 days.";
 const SUSPENSION =
   "Its keys and signed URLs are rejected, and its batches wait. Renders that were accepted still finish.";
 const NOTICES: Record<string, string> = {
   suspended: `This workspace is suspended. ${SUSPENSION}`,
   erasing: "This workspace is being erased. Its keys are revoked, and its records and files are being deleted.",
   erased: "This workspace was erased. Only its usage remains, for billing.",
+};
+
+const SORT_KEYS: Record<string, (workspace: AdminWorkspace) => number | string> = {
+  Workspace: ({ name }) => name,
+  Status: ({ status }) => status,
+  Keys: ({ keys }) => keys,
+  Renders: ({ usage }) => usage.renders,
+  "CPU time": ({ usage }) => usage.cpu_ms,
+  ...Object.fromEntries(QUOTAS.map((quota) => [quota.label, ({ usage }: AdminWorkspace) => usage[quota.usage]])),
 };
 
 export function Workspaces({ query }: { query: URLSearchParams }): JSX.Element {
@@ -44,11 +53,13 @@ export function Workspaces({ query }: { query: URLSearchParams }): JSX.Element {
               empty={
                 data.length ? "No workspace matches these filters." : "No workspaces yet. Create an API key to add one."
               }
+              sortKeys={SORT_KEYS}
               columns={{
                 Workspace: ({ name }) => <a href={`#/workspaces/${name}`}>{name}</a>,
                 Status: ({ status }) => <Badge state={status} />,
                 Keys: ({ keys }) => decimal(keys),
                 Renders: ({ usage }) => decimal(usage.renders),
+                "CPU time": ({ usage }) => duration(usage.cpu_ms),
                 ...Object.fromEntries(
                   QUOTAS.map((quota) => [
                     quota.label,

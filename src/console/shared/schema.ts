@@ -34,6 +34,7 @@ export type AdminWorkspaceQuota = {
 };
 export type AdminWorkspaceUsage = {
   bytes_stored: number;
+  cpu_ms: number;
   provider_characters: number;
   render_minutes: number;
   renders: number;

@@ -59,6 +59,7 @@ pub(crate) struct UsageBody {
     task_count: u64,
     /// Further usage by name; a counter that is 0 may be absent. `transcribed_ms`: milliseconds of transcribed audio.
     /// `voice_characters` and `provider_characters`: text that local voices and providers have spoken.
+    /// `cpu_ms`: the CPU time of its tasks in milliseconds.
     counters: BTreeMap<String, u64>,
     /// Same as `bytes_out`; downloads are not metered.
     egress_bytes: u64,

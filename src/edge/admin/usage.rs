@@ -57,7 +57,7 @@ struct DayBody {
     bytes_out: u64,
     /// Number of completed tasks.
     tasks: u64,
-    /// `transcribed_ms`, `voice_characters` and `provider_characters`; a counter that is 0 may be absent.
+    /// `cpu_ms`, `transcribed_ms`, `voice_characters` and `provider_characters`; a counter that is 0 may be absent.
     counters: BTreeMap<String, u64>,
 }
 

@@ -8,6 +8,7 @@ use axum::http::StatusCode;
 use axum::{Extension, Json};
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{Day, WorkspaceStatus, is_workspace_name};
+use cluster::state::CPU_MILLIS;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -50,6 +51,8 @@ pub(crate) struct WorkspaceBody {
 struct UsageBody {
     /// Number of completed renders.
     renders: u64,
+    /// CPU time of its tasks in milliseconds.
+    cpu_ms: u64,
     /// Minutes of video rendered.
     render_minutes: f64,
     /// Characters that speech providers have spoken.
@@ -243,7 +246,9 @@ impl<'a> Totals<'a> {
 
 fn describe(edge: &Edge, state: &cluster::State, totals: &Totals<'_>, name: &str) -> WorkspaceBody {
     let now = edge.now();
-    let used = state.usage_since(name, first_day(Day::of(now), QUOTA_DAYS));
+    let first = first_day(Day::of(now), QUOTA_DAYS);
+    let used = state.usage_since(name, first);
+    let counters = state.counters_since(name, first);
     let quota = edge.quota_of(name);
     let overrides = state.quota_overrides(name);
     WorkspaceBody {
@@ -258,6 +263,7 @@ fn describe(edge: &Edge, state: &cluster::State, totals: &Totals<'_>, name: &str
         has_data: totals.with_data.contains(name),
         usage: UsageBody {
             renders: used.renders,
+            cpu_ms: counters.get(&CPU_MILLIS).copied().unwrap_or(0),
             render_minutes: minutes(used.output_millis),
             provider_characters: spoken_characters(state, now, name),
             bytes_stored: totals.bytes.get(name).copied().unwrap_or(0),

@@ -171,6 +171,7 @@ fn a_repeated_report_counts_its_usage_and_cost_once() {
     };
     let mut cost = Cost::default();
     cost.bytes_in = 5;
+    cost.cpu_micros = 2_500;
     for _ in 0..2 {
         world.apply(Command::MeteredRound(
             round.clone(),
@@ -181,7 +182,7 @@ fn a_repeated_report_counts_its_usage_and_cost_once() {
     assert_eq!(world.task(kind).costs, [(granted.epoch, cost)]);
     assert_eq!(
         world.state.counters_since("acme", Day(0)),
-        [(WORK, 7)].into()
+        [(WORK, 7), (crate::state::CPU_MILLIS, 3)].into()
     );
     assert!(world.state.counters_since("abc", Day(0)).is_empty());
 }
