@@ -7,7 +7,9 @@ test.use({ settings: { FRAMELANE__ADMIN__LISTEN: "127.0.0.1:0" } });
 
 test("a node is drained, and a render is followed, cancelled and retried", async ({ page, request, server }) => {
   await page.goto(`${server.console}/#/nodes`);
+  const question = page.waitForEvent("dialog");
   await page.getByRole("button", { name: "Drain" }).click();
+  expect((await question).message()).toContain("No other node is ready");
   await expect(page.getByRole("cell", { name: "draining" })).toBeVisible();
   await audit(page);
   await page.keyboard.type("gr");
@@ -60,6 +62,8 @@ test("results, cache hits and errors are shown, and markup stays text", async ({
   await audit(page);
 
   const failed = await finished(request, { elements: [{ type: "video", source_url: `${server.edge}/missing.mp4` }] });
+  await page.goto(`${server.console}#/renders/${failed.id}`);
+  await expect(page.getByRole("alert")).toContainText("elements[0].source_url");
   await page.route("**/jobs?state=failed*", async (route) => {
     const json = await (await route.fetch()).json();
     json.data[0].error.message += MARKUP;

@@ -44,6 +44,11 @@ for (const width of [1440, 390]) {
       await expect(page.getByRole("row", { name: "films" })).toContainText("0 B of 64 GiB");
       await expect(page.getByRole("img", { name: new RegExp(` ${Number(date.slice(8))}: 0.05$`) })).toBeVisible();
       await capture(page, "list");
+      expect((await stored()).usage.cpu_ms).toBeGreaterThan(0);
+      for (const direction of width > 700 ? ["first", "last"] : []) {
+        await button(page, "CPU time").click();
+        await expect(page.locator("tbody tr")[direction]()).toContainText("default");
+      }
       await page.getByRole("searchbox").fill("DEF");
       await expect(page.locator("tbody tr")).toHaveCount(1);
       await page.getByRole("link", { name: "default" }).click();
