@@ -10,7 +10,7 @@
 //! - [`scene`]: what one frame shows, as data.
 //! - [`timeline`], [`plan`]: which pictures and sounds each frame needs, and the cuts. Pure.
 //! - [`media`], [`render`], [`store`]: GStreamer, the compositors and the object store, each
-//!   behind a trait; they don't know one another.
+//!   behind a trait. `render` depends on `media`; `store` depends on neither.
 //! - [`worker`]: the tasks: the child process that does them, and the node's side of it.
 //! - [`webhook`]: how webhooks are signed and sent.
 //! - [`internal`]: how the processes of a cluster call one another, and prove who they are.
