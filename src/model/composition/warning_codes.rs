@@ -221,7 +221,7 @@ warning_codes! {
             cause: "With `markup`, the labels and directions that the message quotes are left out",
             remedy: "If one is ordinary text, put it in backticks";
         SpeechWithoutWords = "speech_without_words", Warning,
-            cause: "Speech was detected, but the model recognised no words in it",
+            cause: "Speech was detected, but the model recognised no words in it, or wrote an Indian language in another script",
             remedy: "Set `language`, use a larger model, or [correct the transcript](speech.md#correcting-a-transcript)";
         ScriptMismatch = "script_mismatch", Warning,
             cause: "The speech differs widely from `script`, or a [`phrase`](elements/late-values.md#phrases) matches only approximately",

@@ -1,6 +1,7 @@
 //! Which speech a composition needs, and the transcripts of its captions.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use framelane_types::FrameIndex;
 
@@ -99,6 +100,21 @@ pub(super) fn omitted_terms(element: &Element, text: &Text, speech: &[Speech]) -
         WarningCode::Clamped,
         message,
     ))
+}
+
+/// The warning for an Indian language that the model has written in another script, as `base` writes Hindi in Urdu's.
+fn foreign_script(path: &str, transcript: &Transcript) -> Option<Warning> {
+    const LANGUAGES: [&str; 10] = ["hi", "mr", "ne", "bn", "pa", "gu", "ta", "te", "kn", "ml"];
+    const INDIC_BLOCKS: RangeInclusive<char> = '\u{900}'..='\u{d7f}';
+    let language = transcript.language_code.as_deref()?;
+    let letters = || transcript.text.chars().filter(|one| one.is_alphabetic());
+    let own = letters().filter(|one| INDIC_BLOCKS.contains(one)).count();
+    (LANGUAGES.contains(&language) && own * 2 < letters().count()).then(|| {
+        let message = format!(
+            "the model has written `{language}` in another script; use the model `small` or a larger one, or give the captions a script"
+        );
+        Warning::of(format!("{path}.transcript_source"), WarningCode::SpeechWithoutWords, message)
+    })
 }
 
 impl Timeline {
@@ -230,6 +246,7 @@ impl Timeline {
                     .into_iter()
                     .flatten(),
             );
+            warnings.extend(foreign_script(element.path(), &heard));
         }
         warnings.extend(scripts::apply(
             (element, text),
@@ -244,5 +261,23 @@ impl Timeline {
         }
         let transcript = Transcript::new(heard.words, heard.language_code.as_deref());
         Ok((transcript, Some(Vec::new())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::speech::TimedWord;
+
+    #[test]
+    fn hindi_in_another_script_is_reported() {
+        for (language, word, warns) in [
+            ("hi", "کچھ", true),
+            ("hi", "कुछ", false),
+            ("ur", "کچھ", false),
+        ] {
+            let transcript = Transcript::new(vec![TimedWord::new(word, (0, 1))], Some(language));
+            assert_eq!(foreign_script("a", &transcript).is_some(), warns, "{word}");
+        }
     }
 }
