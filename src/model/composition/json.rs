@@ -230,6 +230,11 @@ fn explained(error: &serde_json::Error, bytes: &[u8]) -> String {
             "a string contains a raw line break or another control character",
             "write a line break as \\n, or build the body with a JSON library",
         )
+    } else if message.starts_with("invalid escape") {
+        (
+            "a string has a backslash that starts no escape",
+            "double it, as in C:\\\\Videos, or build the body with a JSON library",
+        )
     } else if message.starts_with("invalid unicode code point") && str::from_utf8(bytes).is_err() {
         (
             "a string is not UTF-8",
@@ -279,6 +284,7 @@ mod tests {
     fn common_mistakes_in_strings_are_named_with_their_remedy() {
         for (body, remedy) in [
             (&b"[\"one\ntwo\"]"[..], "write a line break as \\n"),
+            (br#"["C:\Users"]"#, "double it"),
             (b"[\"caf\xe9\"]", "encode the body as UTF-8"),
             (br#"["a\ud83d"]"#, "shorten texts by characters"),
             (br#"["\ud83d\u0041"]"#, "shorten texts by characters"),
