@@ -250,3 +250,15 @@ test("Render offers to fit the pictures to a script's spoken length", async ({ p
   await button(page, "Fit the pictures and render").click();
   expect((await submitted).postDataJSON().elements[1].duration).toHaveProperty("until");
 });
+
+test("a search finds aiming, and a motion of another role", async ({ page }) => {
+  await page.goto("/play");
+  await replace(page, title());
+  await button(page, "Add blur").click();
+  await page.getByLabel("Find a field").fill("aim");
+  await expect(page.getByLabel("X", { exact: true })).toBeVisible();
+  await button(page, "Motion").click();
+  await page.getByLabel("Filter").fill("loop wiggle");
+  await page.getByRole("dialog").getByRole("button", { name: "Loop wiggle" }).click();
+  await expectDraft(page).toHaveProperty("elements.0.motion.0.type", "loop_wiggle");
+});

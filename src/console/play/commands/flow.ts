@@ -66,7 +66,8 @@ export function obstacleOf({ box, element, isFree }: Placement): string | undefi
   if ([element.x, element.y].some((value) => typeof value === "string" && value.includes("{{")))
     cause = "the template computes its position from the data";
   if (element.keyframes?.x ?? element.keyframes?.y) cause = "its Keyframes set its position";
-  if ([element.x, element.y].some(isObject)) cause = "it aims at another element";
+  if ([element.x, element.y].some(isObject))
+    cause = "it aims at another element; an anchor such as -30% sets its distance";
   if (element.offset_path) cause = "it follows its Offset path";
   if (box.in_flow) cause = "its Margin is automatic or computed";
   const direction = isFree[0] ? " up or down" : isFree[1] ? " sideways" : "";

@@ -33,6 +33,10 @@ const SYNONYMS = new Map([
   ["if", "condition hide when empty"],
   ["opacity", "transparency"],
   ["render_scale", "resolution"],
+  ["x", "aiming follow attach target"],
+  ["y", "aiming follow attach target"],
+  ["focus", "aiming follow camera target"],
+  ["remove_background", "cut out cutout person matte"],
 ]);
 
 /** Whether a search finds a field or a choice. */

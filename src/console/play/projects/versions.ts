@@ -130,7 +130,7 @@ function announceSaved(version: number, defaults: string[]): void {
     },
   }));
   ui.tell(
-    `${saved} A call does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
+    `${saved} A call or a later batch does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
     offers,
   );
 }

@@ -29,15 +29,17 @@ export interface Choice {
 interface PickerProps {
   title: string;
   choices: Choice[];
+  /** What the filter searches, if that is more than the choices. */
+  all?: Choice[];
   onPick: (name: string) => void;
   onClose: () => void;
   /** Options, above the choices. */
   children?: ComponentChildren;
 }
 
-export function Picker({ title, choices, onPick, onClose, children }: PickerProps): JSX.Element {
+export function Picker({ title, choices, all = choices, onPick, onClose, children }: PickerProps): JSX.Element {
   const [search, setSearch] = useState("");
-  const found = choices.filter(({ name, title }) => matches(search, name, title));
+  const found = search ? all.filter(({ name, title }) => matches(search, name, title)) : choices;
   const filter = (
     <input
       type="search"
@@ -47,7 +49,7 @@ export function Picker({ title, choices, onPick, onClose, children }: PickerProp
     />
   );
   return (
-    <Dialog title={title} actions={choices.length > FEW_CHOICES && filter} onClose={onClose}>
+    <Dialog title={title} actions={all.length > FEW_CHOICES && filter} onClose={onClose}>
       {children}
       <div class="choices" data-kind={title}>
         {found.length === 0 && <Empty>Nothing matches.</Empty>}
@@ -102,7 +104,11 @@ export function MotionPicker({ names, roles, onPick, onClose }: MotionPickerProp
     <Picker
       title="Motion"
       choices={catalogue("motions", suitable)}
-      onPick={(type) => onPick(type, role)}
+      all={catalogue(
+        "motions",
+        names.filter((name) => roles[name]?.length),
+      )}
+      onPick={(type) => onPick(type, suitable.includes(type) ? role : (roles[type]?.[0] ?? role))}
       onClose={onClose}
     >
       <Segments label="Role" options={ROLES} value={role} nameOf={wordsOf} onChange={setRole} />
