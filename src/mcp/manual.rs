@@ -63,8 +63,8 @@ pub(crate) fn guide(has_files: bool) -> String {
         "Media fields take a public URL, or the `source_url` from `create_upload` once the file is uploaded."
     };
     format!(
-        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, voices, limits and the names of all effects, motions and transitions). \
-         An element's section has only its own fields; those for timing, position, size, colour and trimming are in `common`.",
+        "{}\n## Reference\n\n{media}\n\nSections for `get_capabilities`: {} (fonts, voices, limits, effects, motions and transitions). \
+         Every element's fields for timing, position, size, colour and trimming are in `common`.",
         body.split("\n## With the CLI")
             .next()
             .unwrap_or_default()

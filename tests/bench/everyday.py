@@ -52,5 +52,5 @@ def measure(binary: Path, media: Path, runs: int) -> None:
     print(f"| A {SECONDS} s video: 1080p footage with audio and a title | {spread(videos, digits=0)} s |", flush=True)
     batches = [batch_seconds(binary, media) for _ in range(runs)]
     minutes = [seconds * EXTRAPOLATED_ROWS / ROWS / 60 for seconds in batches]
-    print(f"| A batch of {ROWS} product ads of 5 s, each with its own 12 MP photo | {spread(batches, digits=0)} s |")
+    print(f"| A batch of {ROWS} product ads of 6 s, each with its own 12 MP photo | {spread(batches, digits=0)} s |")
     print(f"| A batch of {EXTRAPOLATED_ROWS:,}, extrapolated from those {ROWS} | {spread(minutes, digits=0)} min |")

@@ -229,13 +229,13 @@ async fn the_readme_runs_when_pasted_in_a_checkout() -> Result<()> {
     run_script(bench, &script).await?;
 
     ensure!(std::fs::read_to_string(bench.file("page.html"))?.contains("<script"));
-    let mut videos = files(&bench.file("videos"), "mp4")?;
-    ensure!(videos.len() == 2, "{videos:?}");
-    videos.push(bench.file("hello.mp4"));
-    for video in videos {
+    let ads = files(&bench.file("videos"), "mp4")?;
+    ensure!(ads.len() == 2, "{ads:?}");
+    let ads = ads.into_iter().map(|video| (video, 6.0));
+    for (video, expected) in ads.chain([(bench.file("hello.mp4"), 5.0)]) {
         let duration = probe::seconds(&probe::probe(&video).await?["format"]["duration"])?;
         ensure!(
-            (duration - 5.0).abs() < 0.01,
+            (duration - expected).abs() < 0.01,
             "{video:?} lasts {duration} s"
         );
     }

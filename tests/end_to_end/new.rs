@@ -14,7 +14,11 @@ use crate::support::server::{cli, node, shared_turn};
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples");
 const RATIOS: [&str; 3] = ["9:16", "1:1", "16:9"];
 /// Each template, and the models that it needs.
-const TEMPLATES: [(&str, &[&str]); 13] = [
+const TEMPLATES: [(&str, &[&str]); 17] = [
+    ("launch", &[]),
+    ("trip", &[]),
+    ("kinetic-type", &[]),
+    ("logo-reveal", &[]),
     ("narrated-short", &["af_heart"]),
     ("product-ad", &[]),
     ("chat-story", &[]),
@@ -118,15 +122,16 @@ async fn the_advert_shows_a_whole_portrait_photo_clear_of_the_controls() -> Resu
     stdout(directory, "new product-ad .").await?;
     stdout(
         directory,
-        "preview template.json --set photo=photo.png --at 4.9 -o frame.png",
+        "preview template.json --set photo=photo.png --at 3.5 -o frame.png",
     )
     .await?;
     let frame = image::open(directory.join("frame.png"))?.to_rgb8();
-    let mut photo = frame
+    let (left, top, right, bottom) = frame
         .enumerate_pixels()
-        .filter(|(.., pixel)| pixel[0] < 8 && pixel[1] > 247);
-    let (left, top, _) = photo.next().context("no photo")?;
-    let (right, bottom, _) = photo.last().context("no photo")?;
+        .filter(|(.., pixel)| pixel[0] < 8 && pixel[1] > 247)
+        .map(|(x, y, _)| (x, y, x, y))
+        .reduce(|all, (x, y, ..)| (all.0.min(x), all.1, all.2.max(x), y))
+        .context("no photo")?;
     assert!(
         (3 * (right - left)).abs_diff(2 * (bottom - top)) < 12,
         "it is cropped"

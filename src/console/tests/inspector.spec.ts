@@ -265,9 +265,8 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await showTab(page, "Elements");
   await row(page, /^Product$/).click();
   const expected = await draft(page);
-  const column = expected.elements[0].elements[0].elements;
-  column.splice(2, 0, ...column.splice(1, 1));
-  await row(page, /^Product$/).dragTo(row(page, "Pitch"));
+  expected.elements[0].elements[0].elements[2].elements[0].elements.reverse();
+  await row(page, /^Product$/).dragTo(row(page, "Mark"), { targetPosition: { x: 150, y: 3 } });
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [
     ["Properties", "Opacity"],

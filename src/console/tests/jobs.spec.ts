@@ -171,16 +171,16 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
 
   await box(page, /^Product$/).click();
   await field(page, "Text").fill("Water lilies");
-  await field(page, "Font size").fill("12vmin");
+  await field(page, "Font size").fill("6vmin");
   await expectDraft(page).toHaveProperty(
-    "elements.0.elements.0.elements.1.font_size",
-    "{{ 14 if ratio == '16:9' else 12 }}vmin",
+    "elements.0.elements.0.elements.2.elements.0.elements.1.font_size",
+    "{{ 5.6 if wide else 6 }}vmin",
   );
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  await expectDraft(page).toHaveProperty("elements.0.elements.1.elements.0.margin");
-  await expect(page.getByLabel("Timeline")).toContainText("/ 5.00 s");
+  await expectDraft(page).not.toHaveProperty("elements.0.elements.1.elements.0.y", "12%");
+  await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });
 

@@ -166,8 +166,10 @@ fn a_message_stays_as_long_as_it_takes_to_read_unless_a_pace_is_given() {
     }
 }
 
-/// Each template, and the variable that is its title.
-const TITLES: [(&str, &str); 13] = [
+/// The templates whose title is a variable, and that variable. The logo reveal starts empty.
+const TITLES: [(&str, &str); 15] = [
+    ("launch", "product"),
+    ("trip", "origin"),
     ("narrated-short", "title"),
     ("product-ad", "product"),
     ("chat-story", "contact"),
@@ -195,6 +197,38 @@ fn no_title_has_a_delay_or_an_entrance() {
     for (name, title) in TITLES {
         let composition = with_examples(name, json!({title: "TITLE"}));
         assert!(starts_with_title(&composition), "{name}");
+    }
+}
+
+#[test]
+fn a_line_stays_as_long_as_it_takes_to_read() {
+    let lines = [9, 90].map(|length| json!({"text": "a".repeat(length)}));
+    let video = with_examples("kinetic-type", json!({"lines": lines}));
+    for (index, seconds) in [1.4, 5.9].into_iter().enumerate() {
+        let duration = video["elements"][index]["duration"].as_f64().unwrap();
+        assert!((duration - seconds).abs() < 1e-9, "{duration}");
+    }
+}
+
+#[test]
+fn a_flight_takes_the_shorter_way_around_the_globe() {
+    for (origin, destination, is_eastward) in [
+        (-0.13, 2.35, true),
+        (2.35, -0.13, false),
+        (139.69, -118.24, true),
+        (-118.24, 139.69, false),
+    ] {
+        let values = json!({"origin_lon": origin, "destination_lon": destination});
+        let trip = with_examples("trip", values);
+        let layers = trip["elements"][1]["elements"].as_array().unwrap();
+        let arc = layers.iter().find(|layer| layer["id"] == "arc").unwrap();
+        let numbers: Vec<f64> = arc["path"]
+            .as_str()
+            .unwrap()
+            .split(['M', 'Q', ' '])
+            .filter_map(|number| number.parse().ok())
+            .collect();
+        assert_eq!(numbers[4] > numbers[0], is_eastward, "{numbers:?}");
     }
 }
 
