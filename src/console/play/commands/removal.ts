@@ -38,7 +38,7 @@ function secondsOf({ owner, field }: Reference, layout: FrameLayout): number | u
 /** What is removed with a reference: nothing if its owner needs it. */
 function dependants(text: string, { owner, field, location }: Reference): JSONPath[] {
   const name = String(field[0]);
-  if (name === "transitions") return [location.slice(0, -1)];
+  if (["transitions", "x", "y", "focus"].includes(name)) return [location.slice(0, -1)];
   if (typeof field.at(-1) === "number") {
     const isLastMember = nodeAt(text, location.slice(0, -1))?.children?.length === 1;
     return [isLastMember ? location.slice(0, -2) : location];
