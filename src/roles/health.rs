@@ -146,7 +146,7 @@ impl Probes {
             is_lost,
         ) {
             (false, true) => {
-                tracing::error!("quorum lost: renders are neither accepted nor scheduled");
+                tracing::error!("quorum lost: this server reaches none, so it accepts no renders");
             }
             (true, false) => tracing::info!("quorum restored"),
             _ => {}
