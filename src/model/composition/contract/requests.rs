@@ -100,7 +100,7 @@ object! {
 
     /// A request to register a webhook endpoint.
     WebhookRequest / WebhookGiven = "webhook" {
-        /// HTTP(S) URL that receives the events, without a username or password.
+        /// HTTP(S) URL that receives the events. A username and password in it are sent as Basic authentication.
         url: String, required = WebhookUrl;
         /// Event types to deliver. Defaults to those of renders and assets, except `render.progress`.
         events: Chosen<Event>, optional = Choices::<Event>::NEW;
