@@ -109,6 +109,8 @@ fn only_cells_that_fit_are_reported_as_unused() {
         ("brand", "#ff0000", true),
         ("link", "https://a.example/item/7", false),
         ("link", "https://a.example/7.png?w=9", true),
+        ("link", "photo (1).jpg", true),
+        ("link", "7 (https://a.example/7.png)", true),
         ("old price", "ask us", false),
         ("old price", "12", true),
     ] {

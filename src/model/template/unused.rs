@@ -341,7 +341,9 @@ fn is_location(cell: &str) -> bool {
 /// Whether a URL or path has the extension of a media file.
 fn is_media(cell: &str) -> bool {
     const EXTENSIONS: &str = "png jpg jpeg webp avif gif svg mp4 mov webm mp3 m4a wav srt vtt";
-    let path = cell.split(['?', '#', ')']).next().unwrap_or_default();
+    // Airtable writes `name (URL)`.
+    let bare = cell.trim_end_matches(')');
+    let path = bare.split(['?', '#']).next().unwrap_or_default();
     path.rsplit_once('.').is_some_and(|(_, extension)| {
         EXTENSIONS
             .split(' ')
