@@ -191,30 +191,24 @@ impl<'a> Type<'a> {
 
     /// The type of a choice: that of its most restricted branch.
     pub(super) fn or(self, other: Self) -> Self {
+        let is_restricted = |ty: &Self| {
+            matches!(
+                ty,
+                Self::Url
+                    | Self::List(_)
+                    | Self::Item(_)
+                    | Self::Object(_)
+                    | Self::Group(_)
+                    | Self::Mixed
+            )
+        };
         match (self, other) {
             (Self::Null, ty) | (ty, Self::Null) => ty,
             (Self::List(one), Self::List(other)) => Self::List(Box::new(one.or(*other))),
             (Self::Item(one), Self::Item(other)) if one.is(&other) => Self::Item(one),
             // A URL is not escaped, so no text may take its place.
             (Self::Url, Self::Url | Self::Enum(_)) | (Self::Enum(_), Self::Url) => Self::Url,
-            (
-                Self::Url
-                | Self::List(_)
-                | Self::Item(_)
-                | Self::Object(_)
-                | Self::Group(_)
-                | Self::Mixed,
-                _,
-            )
-            | (
-                _,
-                Self::Url
-                | Self::List(_)
-                | Self::Item(_)
-                | Self::Object(_)
-                | Self::Group(_)
-                | Self::Mixed,
-            ) => Self::Mixed,
+            (one, other) if is_restricted(&one) || is_restricted(&other) => Self::Mixed,
             (Self::Text, _) | (_, Self::Text) => Self::Text,
             (Self::Color, _) | (_, Self::Color) => Self::Color,
             (Self::Enum(sample), _) | (_, Self::Enum(sample)) if !sample.is_empty() => {
