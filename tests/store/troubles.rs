@@ -99,6 +99,11 @@ async fn a_server_that_knows_no_conditions_is_asked_what_is_there() {
     bench.server().trouble("PUT", Trouble::Status(501), 4);
     assert!(put("first").await.unwrap());
     assert_eq!(bench.server().troubles_left(), 0);
+    // Another node stores the object just after the first HEAD.
+    bench.server().trouble("HEAD", Trouble::Status(404), 1);
+    bench.server().trouble("PUT", Trouble::Status(501), 4);
+    assert!(!put("late").await.unwrap());
+    assert_eq!(bench.server().troubles_left(), 0);
     // A server that ignores the condition would accept a PUT.
     bench.server().trouble("PUT", Trouble::Status(200), 1);
     assert!(!put("second").await.unwrap());

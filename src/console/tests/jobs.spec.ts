@@ -179,7 +179,9 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  await expectDraft(page).not.toHaveProperty("elements.0.elements.1.elements.0.y", "12%");
+  const badge = (await draft(page)).elements[0].elements[1].elements[0];
+  expect(badge.name).toBe("Badge");
+  expect(parseFloat(badge.y)).toBeGreaterThan(12);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });
