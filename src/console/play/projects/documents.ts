@@ -3,6 +3,7 @@ import { batch, effect, signal } from "@preact/signals";
 import { asApiError } from "../../shared/api";
 import { type Values, compositionOf, typeFirst, valueAt } from "../document/composition";
 import { STILL_TIME } from "../document/requests";
+import { expanded } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import example from "./example.json";
@@ -41,6 +42,17 @@ function remember(): void {
   document.title = `${work ? "• " : ""}${store.title.value ?? "Untitled"} – framelane playground`;
 }
 
+/** Moves the playhead to a computed `thumbnail_time` once the server has expanded it, unless the user acts first. */
+function seekToThumbnail(text: string): void {
+  effect(function () {
+    const isUntouched = store.text.value === text && ui.time.value === OPENING_SECONDS;
+    if (isUntouched && !expanded.value) return;
+    this.dispose();
+    const time = expanded.value?.thumbnail_time;
+    if (isUntouched && typeof time === "number") ui.time.value = time;
+  });
+}
+
 function show({ origin, text, entered }: unsaved.Work, stored?: unsaved.Unsaved): void {
   const { thumbnail_time, elements } = compositionOf(text) ?? {};
   const time = valueAt(compositionOf(text), STILL_TIME) ?? thumbnail_time;
@@ -54,6 +66,7 @@ function show({ origin, text, entered }: unsaved.Work, stored?: unsaved.Unsaved)
     ui.closeDialog();
     ui.showPane("Variables");
   });
+  if (typeof time === "string") seekToThumbnail(text);
 }
 
 function showSaved(origin: store.Origin, entered: Values = {}): void {
