@@ -122,7 +122,7 @@ async fn the_advert_shows_a_whole_portrait_photo_clear_of_the_controls() -> Resu
     stdout(directory, "new product-ad .").await?;
     stdout(
         directory,
-        "preview template.json --set photo=photo.png --at 3.5 -o frame.png",
+        "preview template.json --set photo=photo.png --at 2.6 -o frame.png",
     )
     .await?;
     let frame = image::open(directory.join("frame.png"))?.to_rgb8();

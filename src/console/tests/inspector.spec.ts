@@ -265,7 +265,7 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await showTab(page, "Elements");
   await row(page, /^Product$/).click();
   const expected = await draft(page);
-  expected.elements[0].elements[0].elements[2].elements[0].elements.reverse();
+  expected.elements[3].elements[0].elements.reverse();
   await row(page, /^Product$/).dragTo(row(page, "Mark"), { targetPosition: { x: 150, y: 3 } });
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [

@@ -135,6 +135,7 @@ test("an ad gets variables and three rows, and its copied calls render it", asyn
 test("a template is branded with a photo and a logo, and its badge is moved", async ({ page, media, file }) => {
   await choose(page, "Examples", "Product ad");
   await expect(field(page, "Product")).toHaveValue("Scarlet hibiscus");
+  await expect(page.getByLabel("Timeline"), "it opens at its computed thumbnail").toContainText("5.50 / 6.00 s");
   await settled(page);
   const oversampling = () => page.getByAltText("Preview").evaluate((image) => image.naturalWidth / image.width);
   await expect.poll(oversampling).toBeCloseTo(1.04, 1);
@@ -173,15 +174,15 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await field(page, "Text").fill("Water lilies");
   await field(page, "Font size").fill("6vmin");
   await expectDraft(page).toHaveProperty(
-    "elements.0.elements.0.elements.2.elements.0.elements.1.font_size",
-    "{{ 5.6 if wide else 6 }}vmin",
+    "elements.3.elements.0.elements.0.font_size",
+    "{{ 4.2 if product|length > 30 else 6 }}vmin",
   );
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  const badge = (await draft(page)).elements[0].elements[1].elements[0];
+  const badge = (await draft(page)).elements[3].elements[1].elements[1].elements[1];
   expect(badge.name).toBe("Badge");
-  expect(parseFloat(badge.y)).toBeGreaterThan(12);
+  expect(parseFloat(badge.y)).toBeGreaterThan(60);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });

@@ -2,10 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { audit, choose, downloadRows, draft, dropRows, expectDraft, showTab, test } from "./fixtures";
+import { audit, choose, downloadRows, dropRows, expectDraft, showTab, test } from "./fixtures";
 
 /** The most that a channel of a block's mean may differ after JPEG and H.264, of 255. */
 const TOLERANCE = 30;
+/** What the `thumbnail_time` of the ad expands to for a short name and pitch. */
+const THUMBNAIL_SECONDS = 5.5;
 
 /** The mean colours of a frame's blocks. */
 function blocksOf(file, seconds) {
@@ -101,7 +103,7 @@ for (const width of [1440, 390]) {
     const video = `${videos}/Red mallow.mp4`;
     const probe = "-v error -select_streams v -show_entries stream=width,height -of csv=p=0".split(" ");
     expect(String(execFileSync("ffprobe", [...probe, video]))).toContain("1920,1080");
-    const frame = blocksOf(video, (await draft(page)).thumbnail_time);
+    const frame = blocksOf(video, THUMBNAIL_SECONDS);
     expect(difference(frame, proof)).toBeLessThan(TOLERANCE);
     // The comparison notices one word.
     expect(difference(frame, badProof)).toBeGreaterThan(TOLERANCE);

@@ -40,12 +40,12 @@ fn chart(values: &[f64]) -> Value {
 fn bars_extend_from_a_common_zero() {
     // The left and right edge of each bar, in percent.
     for (values, expected) in [
-        ([10.0, 5.0], [[0.0, 62.0], [0.0, 31.0]]),
-        ([30.0, -10.0], [[15.5, 62.0], [0.0, 15.5]]),
-        ([-10.0, -5.0], [[0.0, 62.0], [31.0, 62.0]]),
-        ([0.0, -5.0], [[62.0, 62.0], [0.0, 62.0]]),
+        ([10.0, 5.0], [[0.0, 74.0], [0.0, 37.0]]),
+        ([30.0, -10.0], [[18.5, 74.0], [0.0, 18.5]]),
+        ([-10.0, -5.0], [[0.0, 74.0], [37.0, 74.0]]),
+        ([0.0, -5.0], [[74.0, 74.0], [0.0, 74.0]]),
         ([0.0, 0.0], [[0.0, 0.0]; 2]),
-        ([-7.0, -7.0], [[0.0, 62.0]; 2]),
+        ([-7.0, -7.0], [[0.0, 74.0]; 2]),
         ([2.7e13, -2.7e13], [[17.0, 34.0], [0.0, 17.0]]),
         ([1e14, 0.01], [[0.0, 34.0], [0.0, 0.0]]),
     ] {
@@ -83,7 +83,7 @@ fn a_full_batch_of_twelve_bars_has_enough_fuel() {
 fn numbers_and_capitals_follow_the_locale() {
     let mut values = chart(&[-1234.5]);
     values["prefix"] = json!("$");
-    assert!(shown("chart", &values).contains("|-$1,234.5|"));
+    assert!(shown("chart", &values).contains("|-$1,234.50|"));
     values["prefix"] = Value::Null;
     values["locale"] = json!("de-DE");
     assert!(shown("chart", &values).contains("|-1.234,5|"));
@@ -166,7 +166,7 @@ fn a_message_stays_as_long_as_it_takes_to_read_unless_a_pace_is_given() {
     }
 }
 
-/// The templates whose title is a variable, and that variable. The logo reveal starts empty.
+/// The templates whose title is a variable, and that variable.
 const TITLES: [(&str, &str); 15] = [
     ("launch", "product"),
     ("trip", "origin"),

@@ -162,7 +162,8 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
         &json!({"name": "Ana", "quote": "Good", "stars": 4.5}),
     )
     .unwrap();
-    assert!(average.to_string().contains("★ 4.5"));
+    let average = average.to_string();
+    assert!(average.contains('★') && average.contains(r#""text":"4.5""#));
 }
 
 #[test]

@@ -220,14 +220,14 @@ async fn template(bench: &Bench, server: &str, name: &str, variables: &[&str]) -
     )
     .await?;
     let small = bench.file(&small);
-    // The podcast's banner is further down.
-    let above_banner = Region {
+    // The podcast's banner has the colour of the highlight.
+    let below_banner = Region {
         x: 0,
-        y: 0,
+        y: height * 2 / 5,
         width,
-        height: height * 64 / 100,
+        height: height * 3 / 5,
     };
-    let highlights = boxes(&small, above_banner, |[red, green, blue]| {
+    let highlights = boxes(&small, below_banner, |[red, green, blue]| {
         green.min(blue).saturating_sub(red) > 150
     })
     .await?;
