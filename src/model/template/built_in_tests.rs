@@ -46,6 +46,7 @@ fn bars_extend_from_a_common_zero() {
         ([0.0, -5.0], [[74.0, 74.0], [0.0, 74.0]]),
         ([0.0, 0.0], [[0.0, 0.0]; 2]),
         ([-7.0, -7.0], [[0.0, 74.0]; 2]),
+        ([1000.0, 500.0], [[0.0, 62.0], [0.0, 31.0]]),
         ([2.7e13, -2.7e13], [[17.0, 34.0], [0.0, 17.0]]),
         ([1e14, 0.01], [[0.0, 34.0], [0.0, 0.0]]),
     ] {
@@ -252,6 +253,16 @@ fn the_short_names_a_voice_only_if_one_is_given() {
         let speech = &short["elements"][1]["elements"][0]["speech"];
         assert_eq!(speech["voice"], voice);
     }
+}
+
+#[test]
+fn a_figure_of_the_review_has_its_prefix_or_unit() {
+    let values = json!({"name": "Ana", "stats": [
+        {"value": 1284.5, "label": "raised", "prefix": "$"},
+        {"value": 12.5, "label": "faster", "unit": "%"},
+    ]});
+    let texts = shown("year-in-review", &values);
+    assert!(texts.contains("|$1,284.50|RAISED|12.5%|FASTER|"), "{texts}");
 }
 
 #[test]
