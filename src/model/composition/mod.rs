@@ -29,6 +29,7 @@ pub(crate) mod timing_order;
 mod values;
 mod warning_codes;
 pub(crate) mod writing;
+mod writing_tag;
 
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
@@ -88,4 +89,5 @@ pub use values::{Length, Rgba, Size, TrackChoice};
 #[doc(hidden)]
 pub use warning_codes::{WarningCode, WarningSeverity};
 #[doc(hidden)]
-pub use writing::{HanForms, Writing};
+pub use writing::HanForms;
+pub(crate) use writing::Writing;

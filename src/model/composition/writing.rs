@@ -5,14 +5,13 @@ use std::ops::Range;
 use icu_locale_core::{Locale, subtags};
 use icu_properties::CodePointMapData;
 use icu_properties::props::Script;
-use serde::{Deserialize, Serialize};
 use unicode_bidi::BidiClass;
 
 use super::{TextDirection, TextStyle};
 
 /// The regional forms of Han characters.
 #[doc(hidden)]
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum HanForms {
     /// Mainland China and Singapore.
@@ -66,52 +65,58 @@ impl HanForms {
             Self::Korean => "KR",
         }
     }
+
+    pub(super) fn of_suffix(suffix: &str) -> Option<Self> {
+        let all = [
+            Self::Simplified,
+            Self::Taiwan,
+            Self::HongKong,
+            Self::Japanese,
+            Self::Korean,
+        ];
+        all.into_iter()
+            .find(|forms| forms.suffix().eq_ignore_ascii_case(suffix))
+    }
 }
 
 /// The context of a text. The default changes nothing.
-#[doc(hidden)]
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Writing {
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Writing {
     /// They apply unless the text has kana or Hangul.
-    han_forms: Option<HanForms>,
-    has_rtl_language: bool,
+    pub(super) han_forms: Option<HanForms>,
+    /// Whether `han_forms` are those of the spoken language, which the transcript then takes.
+    pub(super) has_spoken_forms: bool,
+    pub(super) has_rtl_language: bool,
     /// The base direction of the first lines, which end with line feeds.
-    lines: Vec<TextDirection>,
+    pub(super) lines: Vec<TextDirection>,
 }
 
 impl Writing {
-    /// That of a text in the first of `locales`. The others may give the script that it lacks. `None`: it is the default.
-    pub(crate) fn of_locales(locales: &[Locale]) -> Option<Self> {
+    /// That of a text in the `spoken` language, or else in the composition's `locale`, which also supplies a missing script.
+    pub(crate) fn of_locales(spoken: Option<&Locale>, locale: Option<&Locale>) -> Self {
+        let spoken_forms = spoken.and_then(HanForms::of_locale);
         Self {
-            han_forms: locales.iter().find_map(HanForms::of_locale),
-            has_rtl_language: locales.first().is_some_and(is_rtl),
+            han_forms: spoken_forms.or(locale.and_then(HanForms::of_locale)),
+            has_spoken_forms: spoken_forms.is_some(),
+            has_rtl_language: spoken.or(locale).is_some_and(is_rtl),
             lines: Vec::new(),
         }
-        .unless_default()
     }
 
     /// That of trimmed texts that are joined by line feeds.
-    pub(crate) fn stacked<'a>(
-        parts: impl Iterator<Item = (&'a str, Option<&'a Self>)>,
-    ) -> Option<Self> {
+    pub(crate) fn stacked<'a>(parts: impl Iterator<Item = (&'a str, &'a Self)>) -> Self {
         let mut stacked = Self::default();
         let mut count = 0;
         for (text, writing) in parts {
-            if let Some(writing) = writing {
-                stacked.han_forms = stacked.han_forms.or(writing.han_forms);
-                stacked.has_rtl_language |= writing.has_rtl_language;
-                if !writing.lines.is_empty() {
-                    stacked.lines.resize(count, TextDirection::Auto);
-                    stacked.lines.extend(&writing.lines);
-                }
+            stacked.han_forms = stacked.han_forms.or(writing.han_forms);
+            stacked.has_rtl_language |= writing.has_rtl_language;
+            if !writing.lines.is_empty() {
+                stacked.lines.resize(count, TextDirection::Auto);
+                stacked.lines.extend(&writing.lines);
             }
             count += text.split('\n').count();
         }
-        stacked.unless_default()
-    }
-
-    fn unless_default(self) -> Option<Self> {
-        (self != Self::default()).then_some(self)
+        stacked
     }
 }
 
@@ -163,7 +168,8 @@ pub(crate) struct CueContext<'a> {
 impl<'a> CueContext<'a> {
     /// `style` is that of the element.
     pub(crate) fn new(text: &'a str, style: &TextStyle) -> Self {
-        let mut whole = style.writing.clone().unwrap_or_default();
+        let mut whole = style.writing();
+        whole.has_spoken_forms = false;
         whole.han_forms = HanForms::of_text(text).or(whole.han_forms);
         let letters = Letters::of(text);
         let direction = match letters.first {
@@ -184,7 +190,7 @@ impl<'a> CueContext<'a> {
     }
 
     /// That of the bytes `page`, when they are trimmed.
-    pub(crate) fn of_page(&self, page: Range<usize>) -> Option<Writing> {
+    pub(crate) fn of_page(&self, page: Range<usize>) -> Writing {
         let text = &self.text[page.clone()];
         let start = page.end - text.trim_start().len();
         let first = self.lines.partition_point(|(offset, _)| *offset <= start);
@@ -195,7 +201,6 @@ impl<'a> CueContext<'a> {
             lines: lines.map(|((_, direction), _)| *direction).collect(),
             ..self.whole.clone()
         }
-        .unless_default()
     }
 }
 
@@ -203,14 +208,21 @@ impl<'a> CueContext<'a> {
 impl TextStyle {
     /// The forms of the Han characters in `text`, which is that of its caption.
     pub fn han_forms(&self, text: &str) -> Option<HanForms> {
-        HanForms::of_text(text).or_else(|| self.writing.as_ref()?.han_forms)
+        HanForms::of_text(text).or_else(|| self.writing().han_forms)
+    }
+
+    /// The Chinese script that the tag in `language` asks for.
+    pub(crate) fn transcript_forms(&self) -> Option<HanForms> {
+        let writing = self.writing();
+        writing.han_forms.filter(|_| writing.has_spoken_forms)
     }
 
     /// The base direction of the bytes `paragraph` of its caption's `text`. With `Auto`, the first letter decides.
     pub fn paragraph_direction(&self, text: &str, paragraph: Range<usize>) -> TextDirection {
-        let (TextDirection::Auto, Some(writing)) = (self.text_direction, &self.writing) else {
+        if self.text_direction != TextDirection::Auto {
             return self.text_direction;
-        };
+        }
+        let writing = self.writing();
         let line = text[..paragraph.start]
             .matches('\n')
             .take(writing.lines.len())

@@ -57,7 +57,7 @@ impl Track<'_> {
 pub(super) struct StyledCue<'a> {
     pub(super) cue: Cue,
     pub(super) keywords: Vec<Keyword<'a>>,
-    pub(super) writing: Option<Writing>,
+    pub(super) writing: Writing,
 }
 
 /// Finds the keywords of `cues`, and then pages them.
@@ -150,9 +150,11 @@ fn shown(
         let parts = texts.iter().zip(&there);
         let mut style = TextStyle {
             text: Some(written),
-            writing: Writing::stacked(parts.map(|(text, one)| (text.trim(), one.writing.as_ref()))),
             ..blank.clone()
         };
+        style.set_writing(&Writing::stacked(
+            parts.map(|(text, one)| (text.trim(), &one.writing)),
+        ));
         keywords::apply(&found, &mut style);
         if let Some(animation) = &mut style.word_animation {
             animation.words = there

@@ -339,8 +339,8 @@ fn of_text(
                     entry
                 }))
             };
-            let style = TextStyle {
-                writing: context.of_page(page.text.clone()),
+            let writing = context.of_page(page.text.clone());
+            let mut style = TextStyle {
                 text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,
@@ -350,6 +350,7 @@ fn of_text(
                 words,
                 ..blank.clone()
             };
+            style.set_writing(&writing);
             (page.spans, style)
         });
     pages.collect()

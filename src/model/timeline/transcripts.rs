@@ -76,7 +76,7 @@ pub fn speech_tracks(
 }
 
 fn prompt(text: &Text) -> String {
-    let sentence = text.style.transcript_forms.and_then(chinese::prompt);
+    let sentence = text.style.transcript_forms().and_then(chinese::prompt);
     let terms = text.style.word_boost.iter().map(String::as_str);
     Vec::from_iter(sentence.into_iter().chain(terms)).join(", ")
 }
@@ -216,7 +216,7 @@ impl Timeline {
             _ => {
                 let (mut heard, missing) =
                     own.transcript(audio.track, language, &prompt(text), is_used);
-                if let Some(forms) = text.style.transcript_forms {
+                if let Some(forms) = text.style.transcript_forms() {
                     chinese::convert(&mut heard.words, forms);
                 }
                 if regions.is_none() || !missing.is_empty() {

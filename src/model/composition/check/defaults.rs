@@ -12,9 +12,9 @@ use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Audio, Composition, Element, ElementKind, Fill, Fit, HanForms, Length, Limits, PageBreaks,
-    Primitive, RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform,
-    Visual, Writing,
+    Audio, Composition, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks, Primitive,
+    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform, Visual,
+    Writing,
 };
 
 /// A scene with every field at its default.
@@ -82,12 +82,10 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                     counter.locale.clone_from(&composition.locale);
                 }
                 if style.text_transform != TextTransform::None {
-                    style.case_locale = case_locale.as_ref().map(ToString::to_string);
+                    style.case_locale = case_locale.as_ref().map(|locale| locale.id.to_string());
                 }
                 let spoken = fields["language"].as_str().and_then(parse_locale);
-                style.transcript_forms = spoken.as_ref().and_then(HanForms::of_locale);
-                style.writing =
-                    Writing::of_locales(&Vec::from_iter(spoken.into_iter().chain(locale.clone())));
+                style.set_writing(&Writing::of_locales(spoken.as_ref(), locale.as_ref()));
                 of_text(text, fields, canvas);
                 inherit(text, fields, inherited);
                 text.apply_marquee();

@@ -230,10 +230,6 @@ pub struct Element {
 
 /// What an element is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[expect(
-    clippy::large_enum_variant,
-    reason = "the variants are public API, and cannot be boxed"
-)]
 pub enum ElementKind {
     /// Moving pictures, with their sound.
     Video(Video),

@@ -20,7 +20,7 @@ use crate::composition::fields::object::object;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled};
 use crate::composition::time::MediaTime;
-use crate::composition::{HanForms, Length, Rgba, Writing};
+use crate::composition::{Length, Rgba, Writing};
 
 /// The weight that `bold` stands for.
 const BOLD: u16 = 700;
@@ -159,12 +159,9 @@ object! {
         has_spans: bool, implied = Computed(Some(false));
         /// Repeats the text in one line that scrolls through the element's box, as a ticker.
         marquee: Marquee, optional = Nested::<Marquee>::NEW;
-        /// The composition's `locale`, if that affects `text_transform`.
+        /// The composition's `locale`, if that affects `text_transform`. Private-use subtags hold what the language and
+        /// the cue decide about glyph forms and direction.
         case_locale: String, optional = Computed::<String>(None);
-        /// What its language, and the cue of a page, decide about glyph forms and direction.
-        writing: Writing, optional = Computed::<Writing>(None);
-        /// The Chinese script that the tag in `language` asks for.
-        transcript_forms: HanForms, optional = Computed::<HanForms>(None);
     }
 
     /// Word-by-word (karaoke) caption animation.
@@ -231,18 +228,22 @@ impl TextStyle {
 
     /// The same style without the fields that only say where its words and their times come from, or go.
     pub(crate) fn without_origin(&self) -> Self {
-        Self {
+        let mut style = Self {
             captions_url: None,
             captions_output: CaptionsOutput::Video,
             transcript_source: None,
             language: None,
-            transcript_forms: None,
             word_boost: Vec::new(),
             script: None,
             markup: false,
             follow: None,
             ..self.clone()
-        }
+        };
+        style.set_writing(&Writing {
+            has_spoken_forms: false,
+            ..self.writing()
+        });
+        style
     }
 
     /// Weight of the letters, 100–900, with `bold` counted in.

@@ -44,8 +44,6 @@ macro_rules! whole {
 whole![
     super::Curve,
     super::Fill,
-    super::HanForms,
-    super::Writing,
     super::PathData,
     super::PathFit,
     super::RadialGeometry,

@@ -40,7 +40,7 @@ fn depends_on(locale: &Locale, container: &Value) -> bool {
     container["counter"]["localized"] == true
         || container["text_transform"].is_string() && has_case_rules(locale)
         || container["type"] == "text"
-            && Writing::of_locales(std::slice::from_ref(locale)).is_some()
+            && Writing::of_locales(None, Some(locale)) != Writing::default()
         || elements.any(|element| depends_on(locale, element))
 }
 
