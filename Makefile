@@ -172,7 +172,8 @@ check: lint ## everything that can be checked without running the product
 	.ci/deploy
 	python3 -B .ci/notices/notices.py --check
 	.ci/optional promtool promtool check rules config/monitoring/alerts.yaml
-	@# In the build cache, so that the next three steps share the checked dependencies.
+	@# In the build cache, so that the next steps share the checked dependencies.
+	.ci/cached cargo clippy -p framelane --no-default-features --locked -- -D warnings
 	.ci/cached cargo clippy -p framelane --all-targets --no-default-features --locked -- -D warnings
 	.ci/cached env RUSTC_WORKSPACE_WRAPPER= RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items --locked
 	.ci/optional cargo-semver-checks .ci/semver $(LAST_RELEASE)

@@ -1,9 +1,8 @@
 //! The compositors that tests share.
 
-use framelane::render::Compositor;
-use framelane::render::cpu::CpuCompositor;
-#[cfg(feature = "gpu")]
-use framelane::render::{RenderError, gpu::GpuCompositor};
+use framelane_render::cpu::CpuCompositor;
+use framelane_render::gpu::GpuCompositor;
+use framelane_render::{Compositor, RenderError};
 
 /// Runs `test` on the CPU and on the GPU, without shortcuts.
 pub fn each_backend(mut test: impl FnMut(&mut dyn Compositor)) {
@@ -11,12 +10,7 @@ pub fn each_backend(mut test: impl FnMut(&mut dyn Compositor)) {
     on_gpu(false, test);
 }
 
-/// Does nothing in a build without the GPU backend.
-#[cfg(not(feature = "gpu"))]
-pub fn on_gpu(_: bool, _: impl FnOnce(&mut dyn Compositor)) {}
-
 /// Skips `test` on a machine without an adapter, unless `FRAMELANE_REQUIRE_GPU` is set.
-#[cfg(feature = "gpu")]
 pub fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
     use std::sync::{Mutex, OnceLock, PoisonError};
 
@@ -37,12 +31,10 @@ pub fn on_gpu(shortcuts: bool, test: impl FnOnce(&mut dyn Compositor)) {
 }
 
 /// A compositor that no other test uses. `None` skips the test, as [`on_gpu`] does.
-#[cfg(feature = "gpu")]
 pub fn own_gpu() -> Option<GpuCompositor> {
     GpuCompositor::new("auto").inspect_err(skip_gpu).ok()
 }
 
-#[cfg(feature = "gpu")]
 fn skip_gpu(error: &RenderError) {
     assert!(
         std::env::var_os("FRAMELANE_REQUIRE_GPU").is_none(),
