@@ -263,10 +263,10 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await choose(page, "Examples", "Product ad");
   await expectDraft(page).toHaveProperty("variables");
   await showTab(page, "Elements");
-  await row(page, /^Product$/).click();
+  await row(page, "Product unless").click();
   const expected = await draft(page);
-  expected.elements[3].elements[0].elements.reverse();
-  await row(page, /^Product$/).dragTo(row(page, "Mark"), { targetPosition: { x: 150, y: 3 } });
+  expected.elements[3].elements.reverse();
+  await row(page, "Product unless").dragTo(row(page, "Part"), { targetPosition: { x: 150, y: 3 } });
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [
     ["Properties", "Opacity"],

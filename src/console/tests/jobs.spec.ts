@@ -172,17 +172,19 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
 
   await box(page, /^Product$/).click();
   await field(page, "Text").fill("Water lilies");
-  await field(page, "Font size").fill("6vmin");
+  await box(page, /^Action$/).click();
+  await field(page, "Font size").fill("5vmin");
   await expectDraft(page).toHaveProperty(
-    "elements.3.elements.0.elements.0.font_size",
-    "{{ 4.2 if product|length > 30 else 6 }}vmin",
+    "elements.4.elements.1.elements.0.font_size",
+    "{{ 5 if action|length < 10 else 4.6 if action|length < 14 or not square else 3.4 }}vmin",
   );
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
+  await box(page, /^Product$/).click();
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  const badge = (await draft(page)).elements[3].elements[1].elements[1].elements[1];
+  const badge = (await draft(page)).elements[5].elements[0];
   expect(badge.name).toBe("Badge");
-  expect(parseFloat(badge.y)).toBeGreaterThan(60);
+  expect(Number(/else ([\d.]+)/.exec(badge.y)[1])).toBeGreaterThan(25);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });

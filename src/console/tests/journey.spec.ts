@@ -56,7 +56,7 @@ for (const width of [1440, 390]) {
     await field("Pick Brand color").fill("#1040c0");
 
     await showTab(page, "Elements");
-    await page.getByRole("treeitem", { name: "Product", exact: true }).click();
+    await page.getByRole("treeitem", { name: "Product unless", exact: true }).click();
     await button("Add text").click();
     await showTab(page, "Properties");
     await expect(field("Text")).toHaveValue("Your text");

@@ -190,7 +190,9 @@ const TITLES: [(&str, &str); 15] = [
 fn no_title_has_a_delay_or_an_entrance() {
     fn starts_with_title(element: &Value) -> bool {
         let items = |field: &str| element[field].as_array().into_iter().flatten();
-        let is_title = element["text"].to_string().contains("TITLE");
+        let is_title = ["text", "spans"]
+            .iter()
+            .any(|field| element[field].to_string().contains("TITLE"));
         element["time"].is_null()
             && items("motion").all(|motion| motion["reversed"] == true)
             && (is_title || items("elements").any(starts_with_title))
