@@ -29,6 +29,9 @@ framelane speak "Most plants don't die of neglect. They die of too much attentio
     --voice en_US-ljspeech-medium -o episode.wav --captions episode.vtt
 ffmpeg -i episode.wav -b:a 64k episode.mp3
 rm episode.wav
+# Each cue lasts until the next one, so that the audiogram's card is never empty.
+tac episode.vtt | awk -v end=00:00:06.700 '$2 == "-->" { $3 = end; end = $1 } 1' | tac >held.vtt
+mv held.vtt episode.vtt
 
 ffmpeg -i clip.mp4 -i ../../../tests/media/speech.opus -map 0:v -map 1:a -t 10.5 -r 25 \
     -vf 'setpts=2*PTS,crop=904:720:0:0,setsar=1' -crf 30 -preset slow -colorspace bt709 -b:a 48k talk.mp4

@@ -252,7 +252,7 @@ fn the_music_can_be_replaced() {
 fn the_short_names_a_voice_only_if_one_is_given() {
     for voice in [Value::Null, json!("am_michael")] {
         let short = with_examples("narrated-short", json!({"voice": voice}));
-        let speech = &short["elements"][1]["elements"][0]["speech"];
+        let speech = &short["elements"][1]["elements"][0]["elements"][0]["speech"];
         assert_eq!(speech["voice"], voice);
     }
 }
