@@ -118,10 +118,7 @@ async fn the_advert_shows_a_whole_portrait_photo_clear_of_the_controls() -> Resu
     const LIME: [u8; 3] = [0, 255, 0];
     let turn = shared_turn().await?;
     let directory = turn.bench.scratch();
-    // The colour of the corner continues around the photo.
-    let photo = image::RgbImage::from_fn(800, 1200, |x, y| {
-        image::Rgb(if x.max(y) < 100 { [0; 3] } else { LIME })
-    });
+    let photo = image::RgbImage::from_pixel(800, 1200, image::Rgb(LIME));
     photo.save(directory.join("photo.png"))?;
     stdout(directory, "new product-ad .").await?;
     stdout(

@@ -175,14 +175,14 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await box(page, /^Action$/).click();
   await field(page, "Font size").fill("5vmin");
   await expectDraft(page).toHaveProperty(
-    "elements.4.elements.1.elements.0.font_size",
-    "{{ 5 if action|length < 10 else 4.6 if action|length < 14 or not square else 3.4 }}vmin",
+    "elements.2.elements.3.elements.0.font_size",
+    "{{ 5 if action|length < 12 else 4.4 if split else 3.6 }}vmin",
   );
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
   await box(page, /^Product$/).click();
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  const badge = (await draft(page)).elements[5].elements[0];
+  const badge = (await draft(page)).elements[3];
   expect(badge.name).toBe("Badge");
   expect(Number(/else ([\d.]+)/.exec(badge.y)[1])).toBeGreaterThan(25);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");

@@ -61,7 +61,7 @@ for (const width of [1440, 390]) {
     await showTab(page, "Properties");
     await expect(field("Text")).toHaveValue("Your text");
     await field("Text").fill("Free delivery");
-    await field("Text color").fill("black");
+    await field("Text color").fill("white");
     await field("Font size").fill("5vmin");
     await button("Make variable from Text").click();
     await field("Variable name").fill("offer");
