@@ -167,6 +167,20 @@ fn a_message_stays_as_long_as_it_takes_to_read_unless_a_pace_is_given() {
     }
 }
 
+#[test]
+fn a_long_chat_stays_within_the_default_element_limit() {
+    fn count(parent: &Value) -> usize {
+        let children = parent["elements"].as_array().into_iter().flatten();
+        children.map(|child| 1 + count(child)).sum()
+    }
+    for (length, mine) in [(80, false), (80, true), (100, false), (100, true)] {
+        let messages = vec![json!({"text": "Hi", "mine": mine}); length];
+        let values = json!({"messages": messages, "logo": "https://a.example/a.png"});
+        let elements = count(&with_examples("chat-story", values));
+        assert!(elements <= 500, "{length} messages: {elements} elements");
+    }
+}
+
 /// The templates whose title is a variable, and that variable.
 const TITLES: [(&str, &str); 15] = [
     ("launch", "product"),
