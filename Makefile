@@ -14,7 +14,7 @@ RELEASE = $(CARGO_RELEASE) build --profile $(PROFILE) --locked --workspace --bin
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN = $(TARGET)/$(PROFILE)
 # The release whose Rust API must keep compiling, and from which the nightly tests upgrade.
-LAST_RELEASE ?= 2c03dc2e4589d01e83e5cf2f3bfc6e069e7fa630
+LAST_RELEASE ?= 666164a1b473086d6175d39b76fd9cb25f262508
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | expand -t 14

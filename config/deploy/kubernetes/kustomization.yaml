@@ -16,4 +16,4 @@ configMapGenerator:
 images:
   - name: framelane
     newName: registry.example.com/framelane
-    newTag: "0.1.5"
+    newTag: "0.2.0"
