@@ -32,6 +32,7 @@ mod openapi;
 mod outage;
 mod projects;
 mod proofs;
+mod redelivery;
 mod renders;
 mod request_log;
 mod reservations;

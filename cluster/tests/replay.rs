@@ -158,6 +158,15 @@ fn write(path: &PathBuf, level: Level) {
             let counters = state.counters_since("acme", Day(0));
             is_typical = counters.contains_key(&cluster::state::CPU_MILLIS);
         }
+        if level == Level::RENEWAL {
+            is_typical = match kept.len() {
+                0..4 => state.assets.values().any(|one| one.renewed_at.is_some()),
+                _ => state
+                    .jobs
+                    .values()
+                    .any(|job| job.delivery_error().is_some()),
+            };
+        }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");
             kept.push((entries, snapshot));
@@ -182,7 +191,7 @@ fn read(level: Level) -> Vec<Kept> {
 
 #[test]
 fn a_log_of_an_earlier_level_replays_to_the_snapshot_of_its_time() {
-    for level in (0..=5).chain(8..=22).map(Level) {
+    for level in (0..=5).chain(8..=23).map(Level) {
         let kept = read(level);
         assert_eq!(kept.len(), count(level));
         for (number, (entries, snapshot)) in kept.into_iter().enumerate() {

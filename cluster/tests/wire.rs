@@ -15,6 +15,8 @@ mod level_13;
 mod level_15;
 #[path = "support/level_16.rs"]
 mod level_16;
+#[path = "support/level_23.rs"]
+mod level_23;
 #[path = "support/level_9.rs"]
 mod level_9;
 
@@ -573,6 +575,7 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
         .chain(level_13::commands())
         .chain(level_15::commands(BatchId(300), "input", JobId(4)))
         .chain(level_16::commands())
+        .chain(level_23::commands())
         .chain(level_10::commands(&cluster::State::default(), [0; 4]))
     {
         // One command may have several files, one for each of its shapes.

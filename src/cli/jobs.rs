@@ -41,7 +41,7 @@ enum What {
         #[command(flatten)]
         choice: AdminCall,
     },
-    /// Resubmit a failed or cancelled job as a new job.
+    /// Resubmit a failed or cancelled job as a new job, or repeat a failed delivery to a destination.
     Retry {
         /// Job ID.
         id: String,

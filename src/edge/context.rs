@@ -199,11 +199,8 @@ impl Edge {
         workspace: &str,
         json: &Json,
     ) -> Result<Validated, Vec<Violation>> {
-        let mut validated =
-            validate_request(json, &self.limits_of(workspace))?.with_layout_warnings(&self.text);
-        let expiring = self.expiry_warnings(workspace, &validated.composition);
-        validated.warnings.extend(expiring);
-        Ok(validated)
+        let validated = validate_request(json, &self.limits_of(workspace))?;
+        Ok(validated.with_layout_warnings(&self.text))
     }
 
     /// Does `work` that may look at the rows of every workspace. It runs on a thread of its own,

@@ -61,6 +61,15 @@ impl Shared {
         limits
     }
 
+    /// Whether the settings let `workspace` write the object `key`, which includes its prefix.
+    pub(super) fn may_write(&self, workspace: &str, bucket: &str, key: &str) -> bool {
+        let buckets = self.limits_of(workspace).destinations;
+        let access = self.config().destinations.get(bucket);
+        buckets.is_none_or(|names| names.iter().any(|name| name == bucket))
+            && access
+                .is_none_or(|access| key.starts_with(&access.prefix.replace(WORKSPACE, workspace)))
+    }
+
     /// The prefix of the composition's destination key.
     pub(super) fn destination_prefix(
         &self,

@@ -65,8 +65,8 @@ pub trait Observer: Send + Sync + 'static {
         None
     }
 
-    /// The longest `retention.assets`, and when it ends for a file that was ready at the given time.
-    fn asset_retention(&self, _ready: LogTime) -> Option<(Duration, LogTime)> {
+    /// The end of the longest `retention.assets` that started at the given time.
+    fn asset_expiry(&self, _start: LogTime) -> Option<LogTime> {
         None
     }
 }

@@ -127,12 +127,12 @@ impl Drift {
         }
     }
 
-    /// The longest `retention.assets`, and when it ends for a file that was ready at `ready`.
-    pub(crate) fn asset_retention(&self, ready: LogTime) -> (Duration, LogTime) {
+    /// The end of the longest `retention.assets` that started at `start`.
+    pub(crate) fn asset_expiry(&self, start: LogTime) -> LogTime {
         let Comparison {
             retention, jumps, ..
         } = &*self.lock();
-        (retention.assets, jumps.expiry(ready, retention.assets))
+        jumps.expiry(start, retention.assets)
     }
 
     /// Compares until `stop` is cancelled.

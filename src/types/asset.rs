@@ -180,9 +180,17 @@ pub struct Asset {
     pub ingested: Option<Ingested>,
     /// Why it failed.
     pub error: Option<JobError>,
+    /// When the latest job that uses it was admitted, if it was ready by then. Snapshots append it from level 23 on.
+    #[serde(skip)]
+    pub renewed_at: Option<LogTime>,
 }
 
 impl Asset {
+    /// The start of its retention. `None` until it has settled.
+    pub fn retained_from(&self) -> Option<LogTime> {
+        self.renewed_at.or(self.settled_at)
+    }
+
     /// Its id.
     pub fn id(&self) -> AssetId {
         self.new.asset

@@ -116,7 +116,7 @@ counter! {
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(22);
+    pub const NEWEST: Self = Self(23);
 
     /// The first level with auxiliary tasks and the costs of attempts.
     pub const STAGES: Self = Self(13);
@@ -147,6 +147,12 @@ impl Level {
 
     /// The first level at which the CPU time of attempts counts as their workspace's usage.
     pub const CPU_USAGE: Self = Self(22);
+
+    /// The first level at which a failed delivery to a destination has an event, and can be retried.
+    pub const REDELIVERY: Self = Self(23);
+
+    /// The first level at which admitting a job renews the retention of its uploads and imports.
+    pub const RENEWAL: Self = Self(23);
 
     /// The level, if this build supports it.
     ///

@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AssetId, BatchId, DeliveryId, EndpointId, EventId, Incarnation, JobId, JobStatus, LogTime,
-    NodeId, RanTime, Seq,
+    AssetId, BatchId, DeliveryId, EndpointId, EventId, Incarnation, JobId, JobStatus, Level,
+    LogTime, NodeId, RanTime, Seq,
 };
 
 /// What can happen. The order is that of API.md §7.
@@ -38,6 +38,8 @@ pub enum EventKind {
     TaskCompleted,
     /// A task failed.
     TaskFailed,
+    /// A completed render could not be delivered to its destination.
+    RenderDeliveryFailed,
 }
 
 impl EventKind {
@@ -51,7 +53,7 @@ impl EventKind {
     /// The kinds about tasks, which exist from level 11 on.
     pub const OF_TASKS: [Self; 2] = [Self::TaskCompleted, Self::TaskFailed];
 
-    /// The kinds about renders and assets.
+    /// The kinds about a render's status and about assets.
     pub const ALL: [Self; 8] = [
         Self::RenderQueued,
         Self::RenderProcessing,
@@ -62,6 +64,16 @@ impl EventKind {
         Self::AssetFailed,
         Self::RenderProgress,
     ];
+
+    /// The kinds that an endpoint without `events` subscribes to at `level`.
+    pub fn defaults(level: Level) -> Vec<Self> {
+        let undelivered = (level >= Level::REDELIVERY).then_some(Self::RenderDeliveryFailed);
+        Self::ALL
+            .into_iter()
+            .filter(|kind| *kind != Self::RenderProgress)
+            .chain(undelivered)
+            .collect()
+    }
 
     /// Its name in the API.
     pub fn name(self) -> &'static str {
@@ -79,6 +91,7 @@ impl EventKind {
             Self::BatchCancelled => "batch.cancelled",
             Self::TaskCompleted => "task.completed",
             Self::TaskFailed => "task.failed",
+            Self::RenderDeliveryFailed => "render.delivery_failed",
         }
     }
 

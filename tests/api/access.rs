@@ -317,24 +317,25 @@ async fn a_workspace_that_had_its_minutes_gets_402_and_its_usage_shows_them() {
 
 #[tokio::test]
 async fn a_workspace_that_keeps_its_bytes_gets_402_until_it_keeps_less() {
-    let world = World::with(|config| config.quota.bytes = 100);
+    let world = World::with(|config| config.quota.bytes = 1000);
     let upload = |size: u64| {
         json!({
             "content_type": "video/mp4", "filename": "a.mp4", "size_bytes": size,
         })
     };
-    let refused = world.post("/v1/uploads", &upload(101)).await;
+    let refused = world.post("/v1/uploads", &upload(1001)).await;
     assert_eq!(
         (refused.status, refused.code().as_str()),
         (StatusCode::PAYMENT_REQUIRED, "quota_exceeded")
     );
     let id = world.submit().await;
     world.complete(id, b"film").await;
-    let declared = world.post("/v1/uploads", &upload(96)).await;
+    let request = world.coordinator.state().jobs[&id].request.size;
+    let declared = world.post("/v1/uploads", &upload(996 - request)).await;
     assert_eq!(declared.status, StatusCode::CREATED, "it counts from here");
     let usage = world.get("/v1/workspace/usage").await.json();
-    assert_eq!(usage["bytes_stored"], 100);
-    assert_eq!(usage["quota"]["bytes"], 100);
+    assert_eq!(usage["bytes_stored"], 1000);
+    assert_eq!(usage["quota"]["bytes"], 1000);
     let import = json!({"url": "https://a.example/b.mp4"});
     for (path, body) in [
         ("/v1/uploads", upload(1)),

@@ -72,7 +72,8 @@ async fn a_purge_deletes_files_and_cache_entries_and_keeps_the_record() {
         .await
         .unwrap();
     let before = world.get(&path).await.json();
-    assert_eq!(stored_bytes(&world), 4);
+    let request = world.coordinator.state().jobs[&job].request.size;
+    assert_eq!(stored_bytes(&world), request + 4);
 
     for _ in 0..2 {
         let after = world.ask("POST", &purge, None).await.json();
@@ -102,10 +103,11 @@ async fn an_asset_is_deleted_once_no_unfinished_render_uses_it() {
         let job = id_of(&world.post("/v1/renders", &composition).await.json());
         assert_error(&purge(&world, &path).await, 409, &job.to_string());
         world.delete(&format!("/v1/renders/{job}")).await;
-        assert_eq!(stored_bytes(&world), 4);
+        let request = world.coordinator.state().jobs[&job].request.size;
+        assert_eq!(stored_bytes(&world), request + 4);
         assert_error(&world.delete(&path).await, 409, "/purge");
         assert_eq!(purge(&world, &path).await.json(), asset);
-        assert_eq!(stored_bytes(&world), 0);
+        assert_eq!(stored_bytes(&world), request);
         assert_eq!(world.get(&path).await.status, 404);
         assert_eq!(purge(&world, &path).await.status, 404);
         assert_ne!(ready(&world, route, &body).await, path);

@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 
 use actors::ports::{Coordinator as _, WebhookSender as _};
 use chaos::timestamp::unix_millis;
+use cluster::command::{Command, Retention};
 use cluster::model::EventKind;
 use serde_json::{Value, json};
 
@@ -15,8 +16,17 @@ use super::world::{START, World};
 const HOUR: u64 = 3_600_000;
 const DAY: u64 = 24 * HOUR;
 
+/// Applies the default retention of assets on `day`.
+fn expire(world: &World, day: u64) {
+    world.clock.0.store(START + day * DAY + 1, Ordering::SeqCst);
+    world.coordinator.apply(Command::Retain(Retention {
+        assets: 30 * DAY,
+        ..Retention::NONE
+    }));
+}
+
 #[tokio::test]
-async fn a_render_warns_of_a_file_in_the_last_quarter_of_its_retention() {
+async fn a_file_is_retained_from_the_last_render_of_its_workspace_that_uses_it() {
     for kind in ["uploads", "imports"] {
         let world = World::new();
         let import = json!({"url": "https://a.example/b.mp4"});
@@ -27,31 +37,32 @@ async fn a_render_warns_of_a_file_in_the_last_quarter_of_its_retention() {
         assert_eq!(asset.get("retained_until"), Some(&json!(null)));
         ingest(&world, &asset, 1).await;
         let path = format!("/v1/{kind}/{}", asset["id"].as_str().unwrap());
-        let ready = world.get(&path).await.json();
-        assert_eq!(ready["expires_at"], asset["expires_at"]);
-        let until = ready["retained_until"].as_str().unwrap();
-        assert_eq!(unix_millis(until), i64::try_from(START + 30 * DAY).ok());
-
-        let warnings = async |day: u64, key: Option<&str>| {
-            world.clock.0.store(START + day * DAY, Ordering::SeqCst);
-            let response = world
-                .ask_with("POST", "/v1/renders", key, &playing(&asset))
-                .await;
-            response.json()["warnings"].take()
+        let last_day = async || {
+            let ready = world.get(&path).await.json();
+            assert_eq!(ready["expires_at"], asset["expires_at"]);
+            let until = unix_millis(ready["retained_until"].as_str().unwrap()).unwrap();
+            (u64::try_from(until).unwrap() - START) / DAY
         };
-        assert_eq!(warnings(22, None).await, json!([]));
-        let warning = warnings(23, None).await[0].take();
-        assert_eq!(warning["code"], "source_expiring");
-        assert_eq!(warning["path"], "elements[0].source_url");
-        assert!(warning["message"].as_str().unwrap().contains(until));
+        assert_eq!(last_day().await, 30);
 
-        let keeper = project(&world, &playing(&asset)).await;
-        assert_eq!(warnings(23, None).await, json!([]));
-        world.delete(&keeper).await;
-        assert_eq!(
-            warnings(23, Some(&world.key(Some("other")))).await,
-            json!([])
-        );
+        for day in 1..=40 {
+            expire(&world, day);
+            let render = world.post("/v1/renders", &playing(&asset)).await.json();
+            assert_eq!(render["status"], "queued", "day {day}: {render}");
+            assert_eq!(render["warnings"], json!([]));
+            let id = render["id"].as_str().unwrap();
+            world.delete(&format!("/v1/renders/{id}")).await;
+            assert_eq!(last_day().await, day + 30);
+        }
+
+        expire(&world, 69);
+        assert_eq!(last_day().await, 70);
+        let other = world.key(Some("other"));
+        world
+            .ask_with("POST", "/v1/renders", Some(&other), &playing(&asset))
+            .await;
+        expire(&world, 71);
+        assert!(world.coordinator.state().assets.is_empty());
     }
 }
 

@@ -5,9 +5,9 @@ use actors::ports::Coordinator;
 use bytes::Bytes;
 use cluster::command::{Command, Grant, Outcome, Report, Round};
 use cluster::model::{
-    Arrival, Artifact, AssetId, Digest, Epoch, Fingerprint, FrameRange, FrameRate, Generation,
-    Incarnation, Ingested, JobId, LogTime, NodeId, NodeInfo, NodeState, ObjectKey, ObjectRef,
-    PlanFacts, Roles, Stage, TaskKind, TaskOutput, TaskRef,
+    Arrival, Artifact, AssetId, Digest, Epoch, Failure, Fingerprint, FrameRange, FrameRate,
+    Generation, Incarnation, Ingested, JobId, JobKind, LogTime, NodeId, NodeInfo, NodeState,
+    ObjectKey, ObjectRef, PlanFacts, Roles, Stage, TaskKind, TaskOutput, TaskRef,
 };
 use framelane::store::{ObjectStore, keys};
 use framelane_model::speech::{PROVIDER_CHARACTERS, SPEAK};
@@ -165,6 +165,19 @@ impl World {
         });
         let epoch = self.grant(job, TaskKind::Ingest);
         self.commit(vec![report(job, TaskKind::Ingest, epoch, 0, output)]);
+    }
+
+    /// Ends the pending delivery of `render` to its destination.
+    pub(crate) fn deliver(&self, render: JobId, result: Result<(), Failure>) {
+        let state = self.coordinator.state();
+        let mut jobs = state.jobs.values();
+        let transfer = jobs.find(|job| job.kind == JobKind::Deliver(render));
+        let job = transfer.expect("a pending delivery").id;
+        let epoch = self.grant(job, TaskKind::Deliver);
+        self.commit(vec![Report {
+            result: result.map(|()| TaskOutput::Delivered),
+            ..report(job, TaskKind::Deliver, epoch, 0, TaskOutput::Delivered)
+        }]);
     }
 
     /// Registers the node, and has it fetch the job's remote sources.

@@ -478,9 +478,8 @@ impl Sights {
 }
 
 impl Observer for Sights {
-    fn asset_retention(&self, ready: LogTime) -> Option<(Duration, LogTime)> {
-        const MILLIS: u64 = 30 * 86_400_000;
-        Some((Duration::from_millis(MILLIS), ready.plus_millis(MILLIS)))
+    fn asset_expiry(&self, start: LogTime) -> Option<LogTime> {
+        Some(start.plus_millis(30 * 86_400_000))
     }
 
     fn clock_note(&self) -> Option<String> {

@@ -148,21 +148,17 @@ async fn an_accepted_clock_expires_no_recent_file() -> Result<()> {
     let output = download(&server, &id).await?;
     let path = format!("/v1/uploads/{}", logo["id"].as_str().context("no ID")?);
 
-    for (offset, options) in [
-        ("+100d", options.clone().argument("--accept-clock")),
-        ("+129d", options),
+    for (offset, options, last_day) in [
+        ("+100d", options.clone().argument("--accept-clock"), 130),
+        ("+129d", options, 159),
     ] {
         server.kill().await?;
         clock.set(offset)?;
         server.reconfigure(options);
         server.start_again().await?;
         let client = client.at(server.api()?);
-        // The first cleanup is over long before this render.
-        let later = client.api().render(&render(&client, &logo).await?).await?;
-        assert_eq!(
-            later["warnings"].to_string().contains("source_expiring"),
-            offset == "+129d"
-        );
+        // The first cleanup is over long before this render, which renews the logo.
+        render(&client, &logo).await?;
         assert_eq!(download(&server, &id).await?, output);
         let logo = send(&client, "GET", &path, None).await?;
         let time = |field: &str| {
@@ -173,11 +169,11 @@ async fn an_accepted_clock_expires_no_recent_file() -> Result<()> {
         };
         assert_eq!(
             (time("retained_until")? - time("created_at")?) / 86_400_000,
-            130
+            last_day
         );
     }
     server.kill().await?;
-    clock.set("+131d")?;
+    clock.set("+160d")?;
     server.start_again().await?;
     wait_until("the upload expires", async || {
         Ok(server.api()?.get(&path).await?.status == 404)

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Bench, Figure, Figures, Scale};
 use crate::api::Api;
-use crate::s3::{S3Server, Trouble};
+use crate::s3::{Operation, S3Server, Trouble};
 
 /// Longest that a delivery with its retries may take.
 const LIMIT: Duration = Duration::from_secs(120);
@@ -54,7 +54,7 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
     ensure!(status(&render) == "delivered", "{}", render["output"]);
     ensure!(server.troubles_left() == 0, "the trouble was not met");
 
-    server.trouble("PUT", Trouble::Code(403, "AccessDenied"), 100);
+    server.deny(Operation::Put, "three.mp4");
     let render = delivered(&api, "films/three.mp4").await?;
     ensure!(status(&render) == "failed", "{}", render["output"]);
     let message = render["output"]["destination"]["error"]["message"].to_string();
@@ -65,6 +65,19 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
     ensure!(
         render["status"] == "completed",
         "the render itself is undone"
+    );
+
+    server.allow("three.mp4");
+    let id = render["id"].as_str().unwrap_or_default();
+    let retry = format!("/admin/v1/jobs/{id}/retry");
+    let retried = api.request("POST", &retry, &[], None).await?;
+    ensure!(retried.id()? == id, "the retry has rendered again");
+    let again = settled(&api, id).await?;
+    ensure!(status(&again) == "delivered", "{}", again["output"]);
+    api.download(id, &artifact).await?;
+    ensure!(
+        std::fs::read(directory.join("theirs/films/three.mp4"))? == std::fs::read(&artifact)?,
+        "the retry has delivered another file"
     );
 
     let unknown = api.post(&composition("nobodys", "a.mp4")).await?;
@@ -80,6 +93,7 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
             format!("delivered {:.1} s after the submit", took.as_secs_f64()),
         ),
         Figure::new("refused always", "completed, destination failed"),
+        Figure::new("retried by an operator", "delivered without rendering"),
     ])
 }
 
@@ -95,9 +109,13 @@ fn composition(bucket: &str, key: &str) -> Value {
 async fn delivered(api: &Api, key: &str) -> Result<Value> {
     let id = api.submit(&composition("theirs", key)).await?;
     api.completed(&id, LIMIT).await?;
+    settled(api, &id).await
+}
+
+async fn settled(api: &Api, id: &str) -> Result<Value> {
     let deadline = Instant::now() + LIMIT;
     while Instant::now() < deadline {
-        let render = api.render(&id).await?;
+        let render = api.render(id).await?;
         if status(&render) != "pending" {
             return Ok(render);
         }

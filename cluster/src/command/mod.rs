@@ -301,6 +301,13 @@ pub enum Command {
         /// The step.
         step: ErasureStep,
     },
+    /// Delivers a completed render to its destination again, if that has failed and the render is not purged.
+    Redeliver {
+        /// The render.
+        job: JobId,
+        /// Its workspace.
+        workspace: String,
+    },
 }
 
 impl Command {
@@ -394,6 +401,12 @@ impl Command {
             | Self::UpdateWorkspace { .. }
             | Self::ContinueErasure { .. }
             | Self::EraseWorkspace { .. } => Level::WORKSPACES..=Level::NEWEST,
+            Self::Redeliver { .. } => Level::REDELIVERY..=Level::NEWEST,
+            Self::CreateEndpoint(endpoint)
+                if endpoint.events.contains(&EventKind::RenderDeliveryFailed) =>
+            {
+                Level::REDELIVERY..=Level::NEWEST
+            }
             Self::CreateEndpoint(endpoint)
                 if endpoint
                     .events

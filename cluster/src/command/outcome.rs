@@ -168,4 +168,7 @@ pub enum Rejection {
     /// A workspace that is erasing or erased gets no new record or key, and one that is erasing cannot be updated.
     #[error("workspace is being erased, or has been erased")]
     WorkspaceErased,
+    /// The render has no failed delivery, or was purged.
+    #[error("render has no failed delivery to retry")]
+    NothingToRedeliver,
 }

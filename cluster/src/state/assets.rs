@@ -54,6 +54,7 @@ impl State {
             job: None,
             ingested: None,
             error: None,
+            renewed_at: None,
             new,
         };
         self.assets.insert(id, Arc::new(asset));
@@ -155,6 +156,21 @@ impl State {
         asset.sequence.0 += 1;
         asset.changed_at = index;
         self.side_effects.push(SideEffect::AssetSettled(id));
+    }
+
+    /// Restarts the retention of the ready assets among `used`. Another workspace's are left alone.
+    pub(super) fn renew_assets(&mut self, workspace: &str, used: &[AssetUse]) {
+        for used in used {
+            if let Some(asset) = self.assets.get_mut(&used.asset)
+                && asset.new.workspace == workspace
+                && asset.status == AssetStatus::Ready
+            {
+                let asset = Arc::make_mut(asset);
+                asset.renewed_at = Some(self.now);
+                asset.sequence.0 += 1;
+                asset.changed_at = self.applied;
+            }
+        }
     }
 
     /// Jobs that waited for a settled asset go on, or end with it.

@@ -77,6 +77,9 @@ impl State {
         let is_new = self.deletions.purged.insert(id, ()).is_none();
         if is_new && let Some((job, mut editor)) = self.open_job(id) {
             editor.touch(job);
+            if editor.level >= Level::REDELIVERY {
+                job.webhook_url = None;
+            }
         }
         self.remove_filename(id);
         is_new

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Deletion, State};
 use crate::command::{InputReplacement, Outcome, Rejection};
-use crate::model::{BatchId, DestinationStatus, JobId, NewBatch, ObjectKey};
+use crate::model::{BatchId, DestinationStatus, JobId, Level, NewBatch, ObjectKey};
 
 /// Replaces an error's message, which may quote a cell.
 const ERASED: &str = "the message was erased with its row";
@@ -88,7 +88,16 @@ impl State {
         if !is_repeated && self.input_of(*source) != Some(input) {
             return Outcome::Rejected(Rejection::StaleVersion);
         }
-        self.create_batch(new, erased)
+        let workspace = new.workspace.clone();
+        let inherited = new.inherited.clone();
+        let outcome = self.create_batch(new, erased);
+        if outcome == Outcome::Accepted && !is_repeated && self.level >= Level::REDELIVERY {
+            for (_, render) in inherited {
+                // It rejects all but the failed deliveries.
+                self.redeliver(render, &workspace);
+            }
+        }
+        outcome
     }
 
     /// `None`: the batch was purged or has expired.

@@ -82,7 +82,7 @@ pub struct Job {
     pub assets: Vec<AssetUse>,
     /// Those of them that are not ready: nothing is granted before none is left.
     pub waits_on: Vec<AssetUse>,
-    /// Receives its events instead of the workspace's endpoints; dropped at the end.
+    /// Receives its events instead of the workspace's endpoints; dropped at the end, or after the delivery to its destination.
     pub webhook_url: Option<String>,
     /// State of the copy to the client's own destination, if one is asked for.
     pub destination: Option<DestinationStatus>,

@@ -27,10 +27,11 @@
 //! | 20 | a stage without tasks pins its job to a capability; a standalone task may have a plan |
 //! | 21 | a request or an import may name a render's stored file; a webhook URL may have credentials, and 2,083 characters |
 //! | 22 | the CPU time of attempts is a usage counter |
+//! | 23 | a failed delivery to a destination has an event, and is retried on request; admitting a job renews its assets |
 
 use super::State;
 use crate::command::{Outcome, Rejection};
-use crate::model::Level;
+use crate::model::{EventKind, Level};
 
 impl State {
     /// Never lowers it. A level that this build does not know is refused: the code
@@ -44,6 +45,16 @@ impl State {
         if previous < Level(12) && self.level >= Level(12) {
             for (job, ()) in self.deletions.purged.clone() {
                 self.remove_filename(job);
+            }
+        }
+        if previous < Level::REDELIVERY && self.level >= Level::REDELIVERY {
+            // An endpoint with the default events gets the new one too.
+            let defaults = EventKind::defaults(previous);
+            for (id, mut endpoint) in self.endpoints.clone() {
+                if endpoint.events == defaults {
+                    endpoint.events.push(EventKind::RenderDeliveryFailed);
+                    self.endpoints.insert(id, endpoint);
+                }
             }
         }
         Outcome::Accepted

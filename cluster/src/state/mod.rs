@@ -11,6 +11,7 @@ mod cancel;
 mod complete;
 mod deletions;
 mod deliveries;
+mod destinations;
 mod endpoints;
 mod erasure;
 mod fail;
@@ -338,6 +339,7 @@ impl State {
                 source,
                 erased,
             } => self.retry_batch(new, &source, &erased),
+            Command::Redeliver { job, workspace } => self.redeliver(job, &workspace),
         };
         if let (Some(act), Outcome::Accepted) = (act, &outcome) {
             self.note_act(act);

@@ -3,7 +3,7 @@
 
 use super::State;
 use crate::model::{
-    AssetId, AssetKind, AssetStatus, Day, EventKind, JobId, JobStatus, Seq, Subject, Target,
+    AssetId, AssetKind, AssetStatus, Day, EventKind, JobId, JobStatus, Level, Seq, Subject, Target,
 };
 
 /// Something that has effects beyond what it changed.
@@ -38,7 +38,7 @@ impl State {
     }
 
     fn job_reached(&mut self, id: JobId, status: JobStatus, sequence: Seq) {
-        let Some((job, _)) = self.open_job(id) else {
+        let Some((job, editor)) = self.open_job(id) else {
             return;
         };
         if job.is_transfer() {
@@ -48,7 +48,8 @@ impl State {
             return;
         }
         let workspace = job.workspace.clone();
-        let own_url = if status.is_terminal() {
+        let has_later_event = editor.level >= Level::REDELIVERY && job.is_undelivered();
+        let own_url = if status.is_terminal() && !has_later_event {
             job.webhook_url.take()
         } else {
             job.webhook_url.clone()

@@ -12,8 +12,8 @@ pub const ARRIVED_KEPT_MILLIS: u64 = 10 * 60 * 1000;
 impl State {
     /// Bytes that `workspace` keeps in the store: its uploads and imports, those that are still
     /// to arrive by their declared length, those that failed until what arrived is removed; its
-    /// projects and batches; and the files of its renders. Those of renders that ended before `artifacts_before` are not
-    /// kept any more and do not count.
+    /// projects and batches; its requests, until they are purged; and the files of its renders. Those of renders that
+    /// ended before `artifacts_before` are not kept any more and do not count.
     pub fn stored_bytes(&self, workspace: &str, artifacts_before: LogTime) -> u64 {
         let own = self.index.workspaces.get(workspace);
         own.map_or(0, |own| self.stored(own, artifacts_before))
@@ -27,8 +27,8 @@ impl State {
             .collect()
     }
 
-    /// The same with the requests for renders, kept as long as their records, the files that
-    /// renders under way have made so far, and the bodies of their events.
+    /// Each workspace's stored bytes, plus the summaries of its purged requests, the working files of its renders in
+    /// progress, and the bodies of their events.
     pub fn held_by_workspace(&self, artifacts_before: LogTime) -> BTreeMap<&str, u64> {
         let mut held = self.stored_by_workspace(artifacts_before);
         for (name, own) in &self.index.workspaces {
@@ -38,7 +38,7 @@ impl State {
                 .any(|(class, _)| *class != JobClass::Transfer)
             {
                 let sum = held.entry(name.as_str()).or_default();
-                *sum = sum.saturating_add(u64::try_from(own.request_bytes).unwrap_or(u64::MAX));
+                *sum = sum.saturating_add(u64::try_from(own.summary_bytes).unwrap_or(u64::MAX));
             }
         }
         for job in self.queues.begun().filter_map(|id| self.jobs.get(&id)) {
@@ -114,8 +114,8 @@ mod tests {
         let request = world.job().request.size;
         let size = artifact().object.size + thumbnail;
         assert!(request > 0 && size > 0);
-        assert_eq!(of(&world, &workspace, ended), size);
-        assert_eq!(of(&world, &workspace, ended + 1), 0);
+        assert_eq!(of(&world, &workspace, ended), request + size);
+        assert_eq!(of(&world, &workspace, ended + 1), request);
         for (before, kept) in [(ended, size), (ended + 1, 0)] {
             let held = world.state.held_by_workspace(LogTime(before));
             let held: Vec<_> = held.into_iter().collect();

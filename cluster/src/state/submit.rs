@@ -7,8 +7,8 @@ use imbl::OrdMap;
 use super::{Job, JobEvent, State, Task, TaskPhase};
 use crate::command::{Outcome, Rejection};
 use crate::model::{
-    Admission, AssetStatus, AssetUse, DestinationStatus, JobError, JobKind, JobStatus, LogTime,
-    TaskKind,
+    Admission, AssetStatus, AssetUse, DestinationStatus, JobError, JobKind, JobStatus, Level,
+    LogTime, TaskKind,
 };
 
 /// How long an idempotency key finds the job it admitted, in log time.
@@ -63,6 +63,9 @@ impl State {
         if let Some((place, body, key)) = row {
             idempotency_key = Some(key);
             self.idempotency.insert(place, (id, body, self.now));
+        }
+        if self.level >= Level::RENEWAL {
+            self.renew_assets(&submission.workspace, &assets);
         }
         let (waits_on, unusable) = self.judge_assets(&submission.workspace, &assets);
         let mut tasks = OrdMap::unit(TaskKind::Prepare, Arc::new(Task::new(TaskPhase::Blocked)));

@@ -8,8 +8,8 @@ use imbl::OrdMap;
 use super::{Job, State, Task, TaskPhase};
 use crate::command::{Rejection, Report};
 use crate::model::{
-    Arrival, AssetId, DestinationStatus, Digest, JobError, JobId, JobKind, JobStatus, ObjectKey,
-    ObjectRef, TaskKind, TaskOutput,
+    Arrival, AssetId, Digest, JobError, JobId, JobKind, JobStatus, ObjectKey, ObjectRef, TaskKind,
+    TaskOutput,
 };
 
 impl State {
@@ -116,19 +116,6 @@ impl State {
             JobKind::Render | JobKind::Transcription | JobKind::Task(_) => {}
             JobKind::Ingest(asset) => self.settle_asset(asset, Err(error)),
             JobKind::Deliver(render) => self.settle_destination(render, Some(error)),
-        }
-    }
-
-    fn settle_destination(&mut self, render: JobId, error: Option<JobError>) {
-        let at = self.now;
-        if let Some((job, mut editor)) = self.open_job(render)
-            && job.destination == Some(DestinationStatus::Pending)
-        {
-            job.destination = Some(match error {
-                None => DestinationStatus::Delivered { at },
-                Some(error) => DestinationStatus::Failed(error),
-            });
-            editor.touch(job);
         }
     }
 }

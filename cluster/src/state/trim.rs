@@ -10,7 +10,7 @@ use crate::command::{Outcome, Trim};
 use crate::model::{Asset, AssetId, AssetKind, AssetStatus, Day, LogTime};
 
 impl Trim {
-    /// When an asset must have been settled to be kept: probes, whose answers are of no use later,
+    /// When an asset must have been settled or renewed to be kept: probes, whose answers are of no use later,
     /// as long as failed assets.
     pub fn assets_before(&self, asset: &Asset) -> LogTime {
         if is_transient(asset) {

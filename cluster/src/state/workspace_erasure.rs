@@ -81,6 +81,7 @@ impl State {
             Command::PurgeRender { workspace, .. }
             | Command::PurgeBatch { workspace, .. }
             | Command::EraseRow { workspace, .. }
+            | Command::Redeliver { workspace, .. }
             | Command::KeepSecret { workspace, .. }
             | Command::RotateWorkspaceSecret { workspace, .. } => workspace,
             _ => return false,

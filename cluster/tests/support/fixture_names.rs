@@ -60,5 +60,6 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::PurgeBatch { .. } => "purge_batch",
         Command::EraseRow { .. } => "erase_row",
         Command::RetryBatch { .. } => "retry_batch",
+        Command::Redeliver { .. } => "redeliver",
     }
 }

@@ -160,6 +160,14 @@ impl Step {
                 workspace: self.workspace(),
             },
             Action::DeliveryRound => Command::DeliveryRound(self.delivery_round(state)),
+            Action::RetryDelivery if self.pick[2].is_multiple_of(2) => Command::Redeliver {
+                job: state
+                    .jobs
+                    .values()
+                    .find(|job| job.delivery_error().is_some())
+                    .map_or_else(|| self.job(state), |job| job.id),
+                workspace: self.workspace(),
+            },
             Action::RetryDelivery => Command::RetryDelivery {
                 delivery: self.delivery(state),
                 workspace: self.workspace(),

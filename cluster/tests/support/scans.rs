@@ -256,6 +256,7 @@ fn ages(state: &State, time: LogTime) {
         .filter(|asset| {
             asset
                 .settled_at
+                .max(asset.renewed_at)
                 .is_some_and(|at| at < trim.assets_before(asset))
         })
         .map(|asset| asset.id());
@@ -299,6 +300,11 @@ fn bytes(state: &State, artifacts_before: LogTime) {
             *totals.entry(&job.workspace).or_default() += artifact.object.size + thumbnail;
         }
     }
+    for job in state.jobs.values() {
+        if !job.is_transfer() && !state.is_purged(job.id) {
+            *totals.entry(&job.workspace).or_default() += job.request.size;
+        }
+    }
     totals.retain(|_, bytes| *bytes > 0);
     assert_eq!(state.stored_by_workspace(artifacts_before), totals);
     for name in WORKSPACES {
@@ -309,7 +315,8 @@ fn bytes(state: &State, artifacts_before: LogTime) {
     }
 
     for job in state.jobs.values().filter(|job| !job.is_transfer()) {
-        *totals.entry(&job.workspace).or_default() += job.request.size + job.working_bytes();
+        let summary = u64::from(state.is_purged(job.id)) * job.request.size;
+        *totals.entry(&job.workspace).or_default() += summary + job.working_bytes();
     }
     let attempted = state
         .deliveries

@@ -95,7 +95,8 @@ impl Inventory {
                     .ingested
                     .as_ref()
                     .is_some_and(|file| self.lacks(&file.object.key))
-                && (in_use.contains(&id) || !is_expired(asset.settled_at, retention.assets, now))
+                && (in_use.contains(&id)
+                    || !is_expired(asset.retained_from(), retention.assets, now))
             {
                 let name = asset.new.filename.as_deref().unwrap_or_default();
                 let loss = "its file is missing; upload or import it again";

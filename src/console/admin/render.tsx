@@ -51,16 +51,16 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
                   </button>
                 </>
               ) : (
-                job.status !== "completed" && (
+                (job.status !== "completed" || job.delivery_error) && (
                   <button class="primary" disabled={action.isBusy} onClick={() => action.run(retry)}>
-                    Retry
+                    {job.delivery_error ? "Retry delivery" : "Retry"}
                   </button>
                 )
               )}
             </Controls>
           </header>
           <Alert error={action.error} />
-          <Alert error={job.error} />
+          <Alert error={job.error ?? job.delivery_error} />
           {job.waiting_reason && <p class="notice warn">Waiting: {waitingReason(job)}.</p>}
           <div class="stats">
             <Stat label="Workspace" note={dateTime(job.created_at)}>

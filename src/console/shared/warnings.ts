@@ -80,5 +80,4 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["tone_mapped", "warning"],
   ["quota_exceeded", "warning"],
   ["storage_unavailable", "warning"],
-  ["source_expiring", "warning"],
 ]);

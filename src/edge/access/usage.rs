@@ -43,7 +43,7 @@ pub(crate) struct UsageBody {
     renders: u64,
     /// Total size of their outputs in bytes.
     bytes_out: u64,
-    /// Current size of stored uploads, imports and outputs in bytes.
+    /// Current size of stored uploads, imports, requests and outputs in bytes.
     bytes_stored: u64,
     /// Workspace quota.
     quota: QuotaBody,

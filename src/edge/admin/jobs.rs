@@ -28,7 +28,7 @@ use crate::high_water::Reached;
 use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
-use crate::renders::{end, submit_again};
+use crate::renders::{end, redeliver, submit_again};
 use crate::request_log::LogFields;
 use crate::status;
 use crate::timestamp::rfc3339;
@@ -66,6 +66,8 @@ pub(crate) struct JobBody {
     waiting_reason: Option<&'static str>,
     /// Failure reason.
     error: Option<RenderErrorBody>,
+    /// Why a completed render's delivery to `destination` has failed.
+    delivery_error: Option<RenderErrorBody>,
     /// The job's tasks.
     tasks: Vec<TaskBody>,
     /// Time spent in each stage.
@@ -259,15 +261,16 @@ pub(crate) async fn cancel_job(
     Ok(JsonResponse(describe(&edge, &edge.state(), &cancelled)))
 }
 
-/// Retry a failed or cancelled job.
+/// Retry a failed or cancelled job, or a failed delivery.
 ///
-/// Submits the same request as a new job. The original job is unchanged.
+/// Submits the same request as a new job. The original job is unchanged. A completed render whose delivery to
+/// `destination` has failed is delivered again instead, as long as its output is stored.
 #[utoipa::path(post, path = "/admin/v1/jobs/{id}/retry", tag = "admin",
     operation_id = "retry_job",
     params(("id" = String, Path, description = "Render ID")),
     responses(
-        (status = 200, body = JobBody, description = "The new job"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: the job is active or completed, or its request has expired"),
+        (status = 200, body = JobBody, description = "The new job, or the render that is delivered again"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the job is active, is completed without a failed delivery, or its request has expired"),
         (status = 422, body = ErrorBody, description = "`validation_failed`: the request is no longer valid on this server"),
         errors::BadQuery, errors::OverQuota, errors::NotFound, errors::QueueFull, errors::WriteOrStoreFailed,
     ))]
@@ -279,11 +282,14 @@ pub(crate) async fn retry_job(
     params.only(&[])?;
     edge.catch_up().await?;
     let job = found(&edge, id)?;
-    if !job.is_render() || !matches!(job.status, JobStatus::Failed | JobStatus::Cancelled) {
-        let message = "Only a failed or cancelled render can be retried.";
+    let job = if edge.has_failed_delivery(&job) {
+        redeliver(&edge, &job).await?
+    } else if job.is_render() && matches!(job.status, JobStatus::Failed | JobStatus::Cancelled) {
+        submit_again(&edge, &job).await?
+    } else {
+        let message = "Only a failed or cancelled render, or a failed delivery, can be retried.";
         return Err(ApiError::new(Code::InvalidState, message));
-    }
-    let job = submit_again(&edge, &job).await?;
+    };
     Ok(JsonResponse(describe(&edge, &edge.state(), &job)))
 }
 
@@ -430,6 +436,7 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
             &edge.parts.observer.nodes(),
         ),
         error: job.error.as_ref().map(RenderErrorBody::from),
+        delivery_error: job.delivery_error().map(RenderErrorBody::from),
         tasks: Vec::new(),
         timing: timing(job),
         render: None,

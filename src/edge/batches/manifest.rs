@@ -204,6 +204,7 @@ async fn results(
         *error = json!(
             job.error
                 .as_ref()
+                .or(job.delivery_error())
                 .map(|error| format!("{} [{}]", error.message, error.code))
         );
         if let Some(artifact) = &job.artifact {

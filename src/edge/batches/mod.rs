@@ -95,7 +95,7 @@ impl Edge {
     }
 
     /// A row's render, unless it has no output, or that or its subtitle file has expired, was purged or is missing from the store.
-    async fn render_with_output(self, id: JobId) -> Result<Option<Arc<Job>>, ApiError> {
+    pub(crate) async fn render_with_output(self, id: JobId) -> Result<Option<Arc<Job>>, ApiError> {
         let job = self.state().jobs.get(&id).cloned();
         let Some(job) = job.filter(|job| self.keeps_files_of(job)) else {
             return Ok(None);

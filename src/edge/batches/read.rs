@@ -58,6 +58,8 @@ pub(crate) struct BatchBody {
     waiting_reason: Option<String>,
     /// Row counts.
     rows: CountsBody,
+    /// Counts of the completed rows that have not reached their `destination`.
+    deliveries: DeliveriesBody,
     /// Segments of the rows that it has completed.
     segments: u64,
     /// Number of them that were reused from the cache.
@@ -96,6 +98,16 @@ struct CountsBody {
     /// Input rows that `where` has left out, if any. They are not stored, and not part of `total`.
     #[serde(skip_serializing_if = "Option::is_none")]
     excluded: Option<usize>,
+}
+
+/// The completed rows of a batch by the status of their delivery to `destination`.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[schema(as = BatchDeliveries)]
+struct DeliveriesBody {
+    /// Rows whose delivery is in progress.
+    pending: u32,
+    /// Rows whose delivery has failed. A retry of the batch delivers them again.
+    failed: u32,
 }
 
 /// A page of batches, newest first.
@@ -185,6 +197,13 @@ impl Edge {
             invalid: Some(details.invalid_rows).filter(|count| *count > 0),
             excluded: Some(details.excluded_rows).filter(|count| *count > 0),
         };
+        let mut deliveries = DeliveriesBody::default();
+        for render in self.state().undelivered_rows(batch) {
+            match render.delivery_error() {
+                Some(_) => deliveries.failed += 1,
+                None => deliveries.pending += 1,
+            }
+        }
         BatchBody {
             id: new.id.to_string(),
             object: "batch",
@@ -202,6 +221,7 @@ impl Edge {
                 outage => outage,
             },
             rows,
+            deliveries,
             segments: batch.segments,
             segments_from_cache: batch.segments_from_cache,
             project: new.project.map(Into::into),

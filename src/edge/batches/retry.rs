@@ -26,6 +26,7 @@ use crate::template::Fields;
 /// Retry a finished batch.
 ///
 /// Creates a batch that inherits the completed rows whose outputs still exist, and renders the others, except erased and invalid ones.
+/// An inherited row whose delivery to `destination` has failed is delivered again.
 #[utoipa::path(post, path = "/v1/batches/{id}/retry", tag = "batches", operation_id = "retry_batch",
     params(
         ("id" = String, Path, description = "Batch ID"),
@@ -78,7 +79,7 @@ async fn propose_copy(
     let _memory = edge.memory.new_rows.take(workspace, bytes).await;
     let (mut input, index) = edge.whole_input(&batch.new).await?;
     let mut details = edge.batch_details(&batch).await?;
-    let mut inherited = rows_with_outputs(edge, &batch).await?;
+    let mut inherited = reusable_rows(edge, &batch).await?;
     // An output may be missing because another edge has just erased its row.
     edge.catch_up().await?;
     let state = edge.state();
@@ -128,17 +129,14 @@ async fn propose_copy(
     }
 }
 
-async fn rows_with_outputs(
-    edge: &Edge,
-    batch: &RenderBatch,
-) -> Result<Vec<(u32, JobId)>, ApiError> {
+async fn reusable_rows(edge: &Edge, batch: &RenderBatch) -> Result<Vec<(u32, JobId)>, ApiError> {
     let completed = completed_rows(batch);
     let mut renders = stream::iter(completed.clone())
-        .map(|(_, id)| edge.clone().render_with_output(id))
+        .map(|(_, id)| edge.clone().can_reuse(id))
         .buffered(CONCURRENT_ROWS);
     let mut rows = Vec::new();
     for row in completed {
-        if renders.try_next().await?.flatten().is_some() {
+        if renders.try_next().await? == Some(true) {
             rows.push(row);
         }
     }

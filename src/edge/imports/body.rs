@@ -44,7 +44,8 @@ pub(crate) struct ImportBody {
     /// Time at which the final status was reached.
     #[schema(format = DateTime)]
     pub(crate) finished_at: Option<String>,
-    /// End of its retention, once ready. It is deleted then, or once no project or unfinished render or batch uses it.
+    /// End of its retention, once ready; each render or task that uses it renews that. It is deleted then, or once
+    /// no project or unfinished render or batch uses it.
     #[schema(format = DateTime)]
     pub(crate) retained_until: Option<String>,
     /// Media properties, once ready.

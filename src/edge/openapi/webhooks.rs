@@ -13,6 +13,10 @@ pub(super) fn add(document: &mut Value) {
         ("render.completed", "A render completed."),
         ("render.failed", "A render failed."),
         ("render.cancelled", "A render was cancelled."),
+        (
+            "render.delivery_failed",
+            "A completed render could not be delivered to its destination.",
+        ),
     ];
     add_events(
         document,

@@ -9,6 +9,7 @@ mod list;
 mod log;
 mod purge;
 mod read;
+mod redeliver;
 mod submit;
 
 pub(super) use admit::{Checked, admit};
@@ -22,4 +23,5 @@ pub(super) use list::{__path_list, list};
 pub use purge::purge_render;
 pub(super) use purge::{__path_purge, finish_purge, purge, purge_job};
 pub(super) use read::{__path_read, read, read_job};
+pub(super) use redeliver::redeliver;
 pub(super) use submit::{__path_submit, respond, submit, submit_again};

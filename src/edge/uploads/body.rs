@@ -50,7 +50,8 @@ pub(crate) struct UploadBody {
     /// Creation time.
     #[schema(format = DateTime)]
     pub(crate) created_at: String,
-    /// End of its retention, once ready. It is deleted then, or once no project or unfinished render or batch uses it.
+    /// End of its retention, once ready; each render or task that uses it renews that. It is deleted then, or once
+    /// no project or unfinished render or batch uses it.
     #[schema(format = DateTime)]
     pub(crate) retained_until: Option<String>,
     /// Media properties, once ready.

@@ -49,12 +49,10 @@ pub(crate) async fn create(
             .into_iter()
             .chain(EventKind::OF_BATCHES)
             .chain(EventKind::OF_TASKS)
+            .chain([EventKind::RenderDeliveryFailed])
             .filter(|kind| wanted.iter().any(|event| event.name() == kind.name()))
             .collect(),
-        None => EventKind::ALL
-            .into_iter()
-            .filter(|kind| *kind != EventKind::RenderProgress)
-            .collect(),
+        None => EventKind::defaults(edge.state().level),
     };
     let secret = fresh_secret();
     let issued = if edge.config().is_hosted() {
@@ -78,7 +76,7 @@ pub(crate) async fn create(
     };
     match edge
         .propose_if_supported(
-            "subscribe to batch events",
+            "subscribe to these events",
             Command::CreateEndpoint(endpoint),
         )
         .await?

@@ -313,8 +313,5 @@ warning_codes! {
         StorageUnavailable = "storage_unavailable", Warning,
             cause: "A batch's stored `metadata` cannot be read. A listed project reports an unreadable `render_request` as an error",
             remedy: "Check the [storage](operations/storage.md)";
-        SourceExpiring = "source_expiring", Warning,
-            cause: "An upload or import is in the last quarter of its [retention](operations/storage.md#retention), and no project names it",
-            remedy: "Upload or import it again before its `retained_until`, or name it in a [project](projects.md)";
     }
 }

@@ -168,8 +168,8 @@ impl Observer for ProcessObserver {
         Some(self.drift.as_ref()?.ages().artifacts)
     }
 
-    fn asset_retention(&self, ready: LogTime) -> Option<(Duration, LogTime)> {
-        Some(self.drift.as_ref()?.asset_retention(ready))
+    fn asset_expiry(&self, start: LogTime) -> Option<LogTime> {
+        Some(self.drift.as_ref()?.asset_expiry(start))
     }
 
     fn raft(&self) -> RaftBody {

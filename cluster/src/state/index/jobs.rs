@@ -26,6 +26,7 @@ pub(super) struct JobEntry {
     project: Option<ProjectId>,
     finished_at: Option<LogTime>,
     is_purged: bool,
+    is_undelivered: bool,
     request_bytes: u64,
     output_bytes: u64,
 }
@@ -51,6 +52,7 @@ impl JobEntry {
             project: state.project_of(job.id),
             finished_at: job.finished_at,
             is_purged,
+            is_undelivered: job.is_undelivered(),
             request_bytes: job.request.size,
             output_bytes,
         }
@@ -61,7 +63,7 @@ impl Index {
     pub(super) fn job(&mut self, change: Change, job: &JobEntry) {
         let events = (job.id, EventId(0))..=(job.id, EventId(u128::MAX));
         let bodies = self.event_bodies.range(events).count();
-        let requests = bodies + usize::from(job.class != JobClass::Transfer);
+        let summaries = bodies + usize::from(job.is_purged);
         edit(&mut self.workspaces, &job.workspace, |own| {
             change.member_at(&mut own.jobs, &(job.class, job.status), job.id.0);
             if let Some(project) = job.project {
@@ -72,8 +74,14 @@ impl Index {
                 change.total_at(&mut own.output_bytes, &(at.0 / HOUR), job.output_bytes);
             }
             change.total(&mut own.purged_jobs, u64::from(job.is_purged));
-            for _ in 0..requests {
-                change.total(&mut own.request_bytes, job.request_bytes);
+            if job.is_undelivered {
+                change.member(&mut own.undelivered, job.id);
+            }
+            if job.class != JobClass::Transfer && !job.is_purged {
+                change.total(&mut own.input_bytes, job.request_bytes);
+            }
+            for _ in 0..summaries {
+                change.total(&mut own.summary_bytes, job.request_bytes);
             }
         });
     }
@@ -92,7 +100,7 @@ impl Index {
             && let Some(job) = state.jobs.get(&id)
         {
             edit(&mut self.workspaces, &job.workspace, |own| {
-                change.total(&mut own.request_bytes, job.request.size);
+                change.total(&mut own.summary_bytes, job.request.size);
             });
         }
     }

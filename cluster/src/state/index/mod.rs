@@ -43,7 +43,7 @@ pub(crate) struct Index {
     /// The number of attempted deliveries of each event of a job. Such an event has a stored body.
     event_bodies: OrdMap<(JobId, EventId), u128>,
     finished_batches: OrdSet<(LogTime, BatchId)>,
-    /// Ready uploads and imports, by the time at which they settled.
+    /// Ready uploads and imports, by the start of their retention.
     ready_assets: OrdSet<(LogTime, AssetId)>,
     /// The same of failed assets and probes, which have a retention of their own.
     transient_assets: OrdSet<(LogTime, AssetId)>,
@@ -73,6 +73,8 @@ pub(super) struct Workspace {
     /// The finish time, output bytes and ID of each finished job.
     pub(super) finished_jobs: OrdSet<(LogTime, u64, JobId)>,
     purged_jobs: u128,
+    /// Completed renders whose delivery to a destination is pending or has failed.
+    pub(super) undelivered: OrdSet<JobId>,
     assets: Groups<AssetGroup>,
     batches: Groups<JobStatus>,
     pub(super) projects: OrdSet<u128>,
@@ -84,10 +86,11 @@ pub(super) struct Workspace {
     pub(super) output_bytes: OrdMap<u64, u128>,
     /// What had arrived of failed assets, by the time of the failure.
     pub(super) failed_bytes: OrdMap<LogTime, u128>,
-    /// All other assets, projects and batches.
+    /// All other assets, projects, batches, and the requests of jobs that are not purged.
     pub(super) input_bytes: u128,
-    /// Requests and event bodies. A body counts as long as its job's request: the bulk of both is the client's metadata.
-    pub(super) request_bytes: u128,
+    /// Event bodies, and what a purge leaves of a request. Each counts as long as its job's request, whose bulk may be the
+    /// client's metadata.
+    pub(super) summary_bytes: u128,
 }
 
 impl Index {

@@ -63,10 +63,11 @@ impl Index {
         let Some(at) = asset.settled_at else {
             return;
         };
+        let retained = (asset.retained_from().unwrap_or(at), id);
         if is_transient(asset) {
-            change.member(&mut self.transient_assets, (at, id));
+            change.member(&mut self.transient_assets, retained);
         } else {
-            change.member(&mut self.ready_assets, (at, id));
+            change.member(&mut self.ready_assets, retained);
         }
         if id.kind == AssetKind::Upload {
             change.member(&mut self.upload_deadlines, (at, id));

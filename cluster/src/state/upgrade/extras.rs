@@ -1,10 +1,10 @@
-//! What level 13 adds to unfinished jobs. Snapshots append it, so that jobs and tasks keep their encoding.
+//! What level 13 adds to unfinished jobs, and level 23 to assets. Snapshots append it, so that these keep their encoding.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Cost, Epoch, JobId, TaskKind};
+use crate::model::{AssetId, Cost, Epoch, JobId, LogTime, TaskKind};
 use crate::state::job::task_mut;
 use crate::state::{JobStage, State};
 
@@ -40,6 +40,22 @@ pub(super) fn restore(mut state: State, all: Vec<JobExtras>) -> State {
             if let Some(task) = task_mut(&mut job.tasks, kind) {
                 task.costs = costs;
             }
+        }
+    }
+    state
+}
+
+pub(super) fn renewals(state: &State) -> Vec<(AssetId, LogTime)> {
+    let assets = state.assets.iter();
+    assets
+        .filter_map(|(id, asset)| Some((*id, asset.renewed_at?)))
+        .collect()
+}
+
+pub(super) fn renew(mut state: State, renewals: Vec<(AssetId, LogTime)>) -> State {
+    for (id, time) in renewals {
+        if let Some(asset) = state.assets.get_mut(&id) {
+            Arc::make_mut(asset).renewed_at = Some(time);
         }
     }
     state

@@ -42,8 +42,10 @@ const WITH_COUNTED: u8 = 9;
 const WITH_ERASED: u8 = 10;
 /// Encoding version of levels 16 to 18: the same, followed by [`State::tenants`].
 const WITH_TENANTS: u8 = 11;
-/// Encoding version from level 19 on: the same, followed by the jobs' setbacks.
+/// Encoding version of levels 19 to 22: the same, followed by the jobs' setbacks.
 const WITH_SETBACKS: u8 = 12;
+/// Encoding version from level 23 on: the same, followed by the times at which assets were renewed.
+const WITH_RENEWALS: u8 = 13;
 
 /// Encodes a state for a snapshot.
 ///
@@ -119,7 +121,12 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             if level < Level::FAULTS {
                 return codec::encode_version_into(&with_tenants, WITH_TENANTS, writer);
             }
-            codec::encode_version_into(&(with_tenants, &state.setbacks), WITH_SETBACKS, writer)
+            let with_setbacks = (with_tenants, &state.setbacks);
+            if level < Level::RENEWAL {
+                return codec::encode_version_into(&with_setbacks, WITH_SETBACKS, writer);
+            }
+            let with_renewals = (with_setbacks, extras::renewals(state));
+            codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer)
         }
     }
 }
@@ -144,6 +151,13 @@ pub(crate) fn decode_from(
             ..state
         };
         extras::restore(state, jobs)
+    };
+    let with_setbacks = |((((earlier, counted), erased), tenants), setbacks)| State {
+        counted,
+        erased,
+        tenants,
+        setbacks,
+        ..with_stages(earlier)
     };
     let mut state: State = match codec::read_version(reader)? {
         FIRST => codec::decode_payload_from::<First>(reader, length)
@@ -202,15 +216,9 @@ pub(crate) fn decode_from(
                         ..with_stages(earlier)
                     },
                 ),
-                WITH_SETBACKS => codec::decode_payload_from(reader, length).map(
-                    |((((earlier, counted), erased), tenants), setbacks)| State {
-                        counted,
-                        erased,
-                        tenants,
-                        setbacks,
-                        ..with_stages(earlier)
-                    },
-                ),
+                WITH_SETBACKS => codec::decode_payload_from(reader, length).map(with_setbacks),
+                WITH_RENEWALS => codec::decode_payload_from(reader, length)
+                    .map(|(earlier, renewals)| extras::renew(with_setbacks(earlier), renewals)),
                 _ => Err(CodecError::UnknownVersion(version)),
             }
         }

@@ -217,6 +217,8 @@ names! {
         TaskCompleted = "task.completed";
         /// A task failed.
         TaskFailed = "task.failed";
+        /// A completed render could not be delivered to its destination.
+        RenderDeliveryFailed = "render.delivery_failed";
     }
 }
 

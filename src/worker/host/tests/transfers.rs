@@ -112,6 +112,7 @@ fn upload(content_type: &str, arrival: Arrival) -> Asset {
         created_at: LogTime(1),
         expires_at: LogTime(2),
         settled_at: None,
+        renewed_at: None,
         arrival: Some(arrival),
         job: None,
         ingested: None,
