@@ -6,11 +6,14 @@ use std::sync::atomic::Ordering;
 
 use axum::body::Body;
 use axum::http::StatusCode;
+use cluster::command::{Command, Retention};
 use framelane::edge::EdgeConfig;
+use framelane::store::{ObjectStore as _, keys};
 use futures::future::join_all;
 use serde_json::{Value, json};
 
-use super::world::{Answer, World, post};
+use super::batches::fail;
+use super::world::{Answer, World, composition, id_of, post};
 
 fn upload(size: u64) -> Value {
     json!({"content_type": "video/mp4", "filename": "a.mp4", "size_bytes": size})
@@ -53,6 +56,49 @@ async fn uploads_announced_at_once_stay_within_the_quota() {
     let answers = race(&world, vec![("/v1/uploads", upload(1 << 20)); 50]).await;
     assert_eq!(with_status(&answers, StatusCode::CREATED), 5);
     assert_eq!(with_status(&answers, StatusCode::PAYMENT_REQUIRED), 45);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_stored_request_counts_until_its_render_is_purged_or_its_record_expires() {
+    let world = slow(|config| config.quota.bytes = 1_000_000);
+    let text = json!({"type": "text", "text": "Hello ".repeat(1500), "duration": 1});
+    let large = json!({"elements": vec![text; 200]});
+    let usage = async || world.get("/v1/workspace/usage").await.json()["bytes_stored"].take();
+    for is_purged in [true, false] {
+        let answers = race(&world, vec![("/v1/renders", large.clone()); 6]).await;
+        assert_eq!(with_status(&answers, StatusCode::PAYMENT_REQUIRED), 5);
+        let accepted = answers.iter().find(|answer| answer.status.is_success());
+        let job = id_of(&accepted.unwrap().json());
+        fail(&world, job);
+        let stored = world.store.get(&keys::composition(job)).await.unwrap();
+        assert!(stored.len() > 1_800_000);
+        assert_eq!(usage().await, stored.len());
+        let refused = world.post("/v1/renders", &composition()).await;
+        assert_eq!(refused.code(), "quota_exceeded");
+        if is_purged {
+            let path = format!("/v1/renders/{job}/purge");
+            world.ask("POST", &path, None).await;
+        } else {
+            world.clock.0.fetch_add(2, Ordering::SeqCst);
+            world.coordinator.apply(Command::Retain(Retention {
+                jobs: 1,
+                ..Retention::NONE
+            }));
+        }
+        assert_eq!(usage().await, 0);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn renders_with_one_key_are_one_request_to_the_storage_quota() {
+    let world = slow(|config| config.quota.bytes = 1);
+    let racing = (0..20).map(|_| {
+        let world = world.clone();
+        tokio::spawn(async move { world.submit_keyed("once", composition().to_string()).await })
+    });
+    let answers = Vec::from_iter(join_all(racing).await.into_iter().map(Result::unwrap));
+    assert_eq!(with_status(&answers, StatusCode::ACCEPTED), 1);
+    assert_eq!(with_status(&answers, StatusCode::OK), 19);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

@@ -8,7 +8,7 @@ use cluster::model::{Asset, AssetId, AssetKind, IdempotencyRow, NewAsset};
 
 use super::quota::stored;
 use super::reservations::Reserved;
-use super::reserve::queue_full;
+use super::reserve::{coming, queue_full, reserved_by};
 use crate::context::Edge;
 use crate::creation::is_replayable;
 use crate::error::{ApiError, Code};
@@ -116,13 +116,17 @@ pub(crate) async fn reserve_body(
 ///
 /// # Errors
 /// 402 when it may not.
-pub(crate) fn within_bytes(edge: &Edge, workspace: &str) -> Result<(), ApiError> {
+pub(crate) fn within_bytes(
+    edge: &Edge,
+    workspace: &str,
+    key: Option<&IdempotencyRow>,
+) -> Result<(), ApiError> {
     if edge.quota_of(workspace).bytes.is_none() {
         return Ok(());
     }
     let holdings = Holdings {
         imports: 0,
-        ..Holdings::of(edge, workspace, None)
+        ..Holdings::of(edge, workspace, key)
     };
     holdings.admit_bytes(edge, workspace, 0)
 }
@@ -135,10 +139,14 @@ impl Holdings {
         let reserved = edge
             .coming_assets
             .select(|coming| coming.workspace == workspace);
+        let renders = reserved_by(edge, workspace);
         let state = edge.state();
         let mut holdings = Self::default();
         if edge.quota_of(workspace).bytes.is_some() {
-            holdings.bytes = stored(edge, &state, workspace);
+            holdings.bytes = coming(&state, &renders, key)
+                .iter()
+                .map(|render| render.request_bytes)
+                .fold(stored(edge, &state, workspace), u64::saturating_add);
         }
         let open = state
             .open_assets
@@ -211,7 +219,7 @@ impl Holdings {
         };
         let message = format!(
             "Storage quota exceeded: the workspace stores {bytes} of {most} bytes{aside}. \
-             Uploads and outputs count until they are deleted."
+             Uploads, outputs and the requests of renders count until they expire or are purged."
         );
         Err(ApiError::new(Code::QuotaExceeded, message))
     }

@@ -33,6 +33,8 @@ pub(crate) struct ComingRender {
     pub(crate) workspace: String,
     /// What it needs of the quotas.
     pub(crate) cost: Cost,
+    /// The size of its stored request.
+    pub(crate) request_bytes: u64,
     /// Its idempotency key: of several submissions with one key one makes a render.
     pub(crate) key: Option<IdempotencyRow>,
 }
@@ -57,6 +59,7 @@ pub(crate) async fn would_admit(edge: &Edge, workspace: &str, cost: Cost) -> Res
         job: edge.fresh_job_id(),
         workspace: workspace.to_owned(),
         cost,
+        request_bytes: 0,
         key: None,
     };
     if_admitted(edge, wanted, |_, _| ()).await
@@ -106,7 +109,7 @@ async fn if_admitted<T: Send + 'static>(
             .await?;
     }
     let check = move |edge: &Edge| {
-        within_bytes(edge, &wanted.workspace)?;
+        let storage = within_bytes(edge, &wanted.workspace, wanted.key.as_ref());
         within_share(edge, &wanted.workspace)?;
         let reserved = reserved_by(edge, &wanted.workspace);
         // Read after the reservations: what is no longer reserved by then is in it.
@@ -116,6 +119,7 @@ async fn if_admitted<T: Send + 'static>(
             is_replayable(&state, &place)
         });
         if !is_made {
+            storage?;
             admits(edge, &state, &reserved, &wanted, &known)?;
         }
         Ok(then(edge, wanted))
@@ -179,7 +183,7 @@ pub(super) fn reserved_by(edge: &Edge, workspace: &str) -> BTreeMap<JobId, Comin
 }
 
 /// The reservations that will become further renders: one for each idempotency key other than `own_key`.
-fn coming<'a>(
+pub(super) fn coming<'a>(
     state: &State,
     reserved: &'a BTreeMap<JobId, ComingRender>,
     own_key: Option<&IdempotencyRow>,

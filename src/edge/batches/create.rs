@@ -517,7 +517,7 @@ async fn exceeded_quota(
     }
     let owner = workspace.to_owned();
     let check = move |edge: &Edge| {
-        within_minutes(edge, &owner, seconds).and_then(|()| within_bytes(edge, &owner))
+        within_minutes(edge, &owner, seconds).and_then(|()| within_bytes(edge, &owner, None))
     };
     Ok(edge.in_turn(workspace, check).await?.err())
 }
@@ -531,7 +531,7 @@ pub(super) async fn store(
 ) -> Result<(ObjectRef, Option<ObjectRef>), ApiError> {
     let owner = workspace.to_owned();
     let store = &edge.parts.store;
-    edge.in_turn(workspace, move |edge| within_bytes(edge, &owner))
+    edge.in_turn(workspace, move |edge| within_bytes(edge, &owner, None))
         .await??;
     let input = store.put(keys::batch_input(id), input).await?;
     if *details == Details::default() {

@@ -131,7 +131,7 @@ async fn put(
     } = at;
     let owner = workspace.to_owned();
     let prepare = move |edge: &Edge| {
-        within_bytes(edge, &owner)?;
+        within_bytes(edge, &owner, None)?;
         let (bytes, mut assets) = (encode(&document)?, BTreeSet::new());
         let limit = edge.config().limits.body_bytes;
         if bytes.len() > limit {

@@ -230,6 +230,7 @@ pub(crate) async fn admit(
         job: id,
         workspace: workspace.to_owned(),
         cost,
+        request_bytes: bytes.len() as u64,
         key: idempotency.clone(),
     };
     let reserved = reserve(edge, wanted).await?;
