@@ -58,7 +58,7 @@ function actionsOf(page, random, browserCopy) {
   const actions = {
     clip: () => addFile(FILES.slice(0, 4)),
     file: () => addFile(FILES),
-    add: () => press(`Add ${pick(["box", "scene"])}`),
+    add: () => press(`Add ${pick(["blur", "box", "scene"])}`),
     async image() {
       await Promise.all([page.waitForRequest("**/v1/uploads"), page.getByLabel("Add image").click()]);
     },

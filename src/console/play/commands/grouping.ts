@@ -19,7 +19,7 @@ import { sourceAt, withFields, withItem, without } from "../document/json";
 import { listOf, wordsOf } from "../document/labels";
 import { inUnitOf, quantity, toPixels } from "../document/lengths";
 import { POSITION, type Placement, SIZE, isGroup } from "../document/placement";
-import { referencesOf } from "../document/references";
+import { clipUnder, referencesOf } from "../document/references";
 import { placementsFor } from "./align";
 import { inserted } from "./arrange";
 import { type Context, type Edit, outermost, rounded, validated } from "./command";
@@ -114,6 +114,11 @@ export function group(context: Context): Edit {
   const [first] = members;
   if (!first || members.length < chosen.length || members.some(({ box }) => box.in_flow !== first.box.in_flow))
     throw new Error("Only elements of the same box or scene can be grouped.");
+  for (const [path, cover] of childrenOf(composition, parent)) {
+    const clip = clipUnder(composition, path);
+    if (clip && paths.includes(clip) !== paths.includes(path))
+      throw new Error(`“${labelOf(cover)}” and its clip can only be grouped together.`);
+  }
   const ties = referencesOf(composition).filter(({ field }) => AMONG_SIBLINGS.includes(String(field[0])));
   // A target may be inside the new box, but its follower may not.
   const aims = referencesOf(composition).filter(({ field }) => ["x", "y", "keyframes"].includes(String(field[0])));

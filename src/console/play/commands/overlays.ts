@@ -7,6 +7,7 @@ import { successorsOf } from "../document/matching";
 import { referencesOf } from "../document/references";
 import { itemsOf } from "./catalogue";
 import { type Context, type Edit, rounded, spanOf, withoutBrokenTransitions } from "./command";
+import { withCoversRaised, withCoversRetimed } from "./covers";
 
 /** Lists whose times are those of the output, unless the element's `time` is relative or it is in a scene. */
 const OUTPUT_TIMED = [["motion"], ["trim_keyframes"], ["words"], ["word_animation", "words"]];
@@ -85,13 +86,16 @@ function withFramesKept(original: string, path: string, element: Element, moved:
 }
 
 /** The step after every command: if it has moved clips, their overlays follow, and transitions across a new gap go. */
-export function repaired(context: Context, edit: Edit): Edit {
-  const [before, after] = [context, edit].map(({ text }) =>
-    timingOf([...clipsOf(compositionOf(text) ?? {}, "").values()]),
-  );
-  if (before === after) return edit;
+export function repaired(context: Context, original: Edit): Edit {
+  const edit = withCoversRaised(context, original);
+  const [before = [], after = []] = [context, edit].map(({ text }) => [
+    ...clipsOf(compositionOf(text) ?? {}, "").values(),
+  ]);
+  // A clip that only gets an ID has not moved.
+  const asBefore = after.map((clip, index) => (before[index]?.id ? clip : { ...clip, id: before[index]?.id }));
+  if (timingOf(before) === timingOf(asBefore)) return withCoversRetimed(context, edit);
   // The overlays need the layout of a valid composition, and may have transitions of their own.
-  const valid = withoutBrokenTransitions(context, edit);
+  const valid = withCoversRetimed(context, withoutBrokenTransitions(context, edit));
   return withMusicFaded(context, withoutBrokenTransitions(context, withOverlaysKept(context, valid)));
 }
 
@@ -125,7 +129,11 @@ function withOverlaysKept({ text: original, inspect }: Context, edit: Edit): Edi
       typeof (time ?? (type === "scene" ? undefined : 0)) === "number",
   );
   if (!overlays.length) return edit;
-  const before = shotsOf(previous, inspect(original).layout);
+  const successors = successorsOf(compositionOf(original) ?? {}, composition);
+  const before = shotsOf(previous, inspect(original).layout).map((shot) => ({
+    ...shot,
+    path: successors.get(shot.path) ?? shot.path,
+  }));
   const after = shotsOf(clips, inspect(edit.text).layout);
   if (!before.length || !after.length) return edit;
   const previousEnd = rounded(Math.max(...before.map(({ end }) => end)));

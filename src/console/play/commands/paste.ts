@@ -18,8 +18,18 @@ import { INHERITED, inheritedValue } from "../document/fields";
 import { withFields, withValue, without } from "../document/json";
 import type { Layout } from "../document/layout";
 import { successorsOf } from "../document/matching";
-import { captionsOf, idsOf, mapIds, masksOf, referencesOf, targetsOf } from "../document/references";
+import {
+  captionsOf,
+  clipUnder,
+  coversOf,
+  idsOf,
+  mapIds,
+  masksOf,
+  referencesOf,
+  targetsOf,
+} from "../document/references";
 import { inserted } from "./arrange";
+import { footageInView, withCover } from "./blur";
 import { withOnTop } from "./captions";
 import {
   type Command,
@@ -32,6 +42,7 @@ import {
   spanOf,
   validated,
 } from "./command";
+import { withCoversRaised } from "./covers";
 import { withInnerTimesShifted } from "./overlays";
 import { sceneInView, selectedScene } from "./presets";
 import { covers, duplicate, withClip } from "./sequence";
@@ -46,9 +57,15 @@ export interface Copied {
   hasOriginals: boolean;
 }
 
-/** An element with its mask and captions, with IDs that `target` lacks, and without times that depend on other elements. */
+/** The paths of the masks, captions and covers that are copied with an element. */
+function companionsOf(source: Composition, path: string): string[] {
+  const covers = coversOf(source, path).flatMap((cover) => [cover, ...masksOf(source, cover)]);
+  return [...masksOf(source, path), ...captionsOf(source, path), ...covers];
+}
+
+/** An element with its companions, with IDs that `target` lacks, and without times that depend on other elements. */
 function extracted(source: Composition, path: string, target: Composition): Element[] {
-  const roots = [path, ...masksOf(source, path), ...captionsOf(source, path)];
+  const roots = [path, ...companionsOf(source, path)];
   const fragment = { elements: roots.flatMap((root) => elementsOf(source).get(root) ?? []) };
   const ids = idsOf(fragment);
   const names = new Map<string, string>();
@@ -90,7 +107,9 @@ function transplanted(context: Context, copied: Copied, path: string, scene: str
   const target = parse(context.text);
   const [element = { type: "" }, ...companions] = extracted(source, path, target);
   let edit: Edit;
-  if (clipsOf(source, "").has(path)) {
+  if (clipUnder(source, path)) {
+    edit = withCover({ ...context, selected: "" }, element);
+  } else if (clipsOf(source, "").has(path)) {
     const span = spanOf(copied.layout, path);
     const duration = element.duration === "end" && span ? rounded(span.end - span.start) : element.duration;
     edit = withClip({ ...context, selected: scene }, { ...element, time: undefined, duration });
@@ -126,14 +145,24 @@ export function paste(copied: Copied): Command {
     const paths = outermost(copied.selection);
     const selection = paths.flatMap((path) => successors.get(path) ?? []);
     const isOnPage = (selected: string): boolean => selectedScene({ ...context, selected }) === scene;
-    if (copied.hasOriginals && selection.length === paths.length && selection.every(isOnPage))
+    // A cover lands on the clip in view.
+    function isOnItsClip(path: string): boolean {
+      const clip = clipUnder(parse(context.text), path);
+      return !clip || selection.includes(clip) || clip === footageInView({ ...context, selected: "" });
+    }
+    if (
+      copied.hasOriginals &&
+      selection.length === paths.length &&
+      selection.every(isOnPage) &&
+      selection.every(isOnItsClip)
+    )
       return forEach(duplicate)({ ...context, selection });
     // Clips in the order of play, and the others from back to front.
     const clips = [...clipsOf(source, "").keys()].filter((path) => paths.includes(path));
     const others = rowsOf(source)
       .filter((path) => paths.includes(path) && !clips.includes(path))
       .reverse();
-    const companions = paths.flatMap((path) => [...masksOf(source, path), ...captionsOf(source, path)]);
+    const companions = paths.flatMap((path) => companionsOf(source, path));
     let edit: Edit = { text: context.text, selected: "", selection: [] };
     let page = scene;
     for (const path of [...others, ...clips].filter((path) => !companions.includes(path))) {
@@ -141,6 +170,6 @@ export function paste(copied: Copied): Command {
       if (clips.includes(path)) page = next.selected;
       edit = { ...next, selection: [...(edit.selection ?? []), next.selected] };
     }
-    return validated(context, edit);
+    return validated(context, withCoversRaised(context, edit));
   };
 }

@@ -6,6 +6,7 @@ import {
   childrenOf,
   elementsOf,
   indexOf,
+  isObject,
   isWithin,
   labelOf,
   parentOf,
@@ -13,7 +14,7 @@ import {
   steps,
 } from "../document/composition";
 import { nodeAt, withFields, withValue, without } from "../document/json";
-import { type Reference, captionsOf, idsOf, masksOf, referencesOf, targetsOf } from "../document/references";
+import { type Reference, captionsOf, coversOf, idsOf, masksOf, referencesOf, targetsOf } from "../document/references";
 import type { Edit } from "./command";
 
 /** The references that an element can do without, and the fields that need them. */
@@ -55,14 +56,29 @@ function ownMasks(composition: Composition, path: string): string[] {
   return masksOf(composition, path).filter((mask) => !shared.includes(elementsOf(composition).get(mask)?.id ?? ""));
 }
 
+/** The covers that do not reach beyond a clip. The others also hide its neighbours. */
+function ownCovers(composition: Composition, path: string): string[] {
+  const elements = elementsOf(composition);
+  return coversOf(composition, path).filter((cover) => {
+    const { time, duration } = elements.get(cover) ?? { type: "" };
+    if (!isObject(time) || !isObject(duration)) return false;
+    const delay = Number(time.offset ?? 0);
+    return delay >= 0 && delay + Number(duration.offset ?? 0) <= 0 && Number(duration.factor ?? 1) <= 1;
+  });
+}
+
 /** `layout` is that of `original`, if it has been drawn. Throws if another element needs this one. */
 export function removed(original: string, path: string, layout?: FrameLayout): Edit {
   const composition = parse(original);
   const elements = elementsOf(composition);
   const ids = idsOf(composition);
+  const covers = ownCovers(composition, path);
   const masks = ownMasks(composition, path);
   const captions = captionsOf(composition, path);
-  const roots = [path, ...masks, ...captions].sort((one, other) => indexOf(other) - indexOf(one));
+  const coverMasks = covers.flatMap((cover) => ownMasks(composition, cover));
+  const roots = [path, ...masks, ...captions, ...covers, ...coverMasks].sort(
+    (one, other) => indexOf(other) - indexOf(one),
+  );
   const withoutRoots = (text: string): string => roots.reduce((text, root) => without(text, steps(root)), text);
   const quoted = (path: string): string => (path ? `“${labelOf(elements.get(path))}”` : "the composition");
   function dangling(text: string): Reference | undefined {
@@ -72,7 +88,7 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
       .find(({ value }) => targetsOf(value, ids).some((id) => !remaining.has(id)));
   }
 
-  const deleted = [quoted(path), masks.length && "its mask", captions.length && "its captions"];
+  const deleted = [quoted(path), masks.length && "its mask", captions.length && "its captions", ...covers.map(quoted)];
   const notes = new Set([`Deleted ${deleted.filter(Boolean).join(" and ")}.`]);
   let text = original;
   // The elements are removed last, so that paths match the layout. An emptied group leaves further references.
@@ -101,5 +117,6 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
   }
   text = withoutRoots(text);
   const siblings = [...childrenOf(parse(text), parentOf(path)).keys()];
-  return { text, selected: siblings[indexOf(path)] ?? siblings.at(-1) ?? parentOf(path), note: [...notes].join(" ") };
+  const index = indexOf(path) - roots.filter((root) => indexOf(root) < indexOf(path)).length;
+  return { text, selected: siblings[index] ?? siblings.at(-1) ?? parentOf(path), note: [...notes].join(" ") };
 }

@@ -21,7 +21,7 @@ import {
 import type { Gap } from "../document/cuts";
 import { withFields, withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
-import { referencesOf } from "../document/references";
+import { clipUnder, coversOf, referencesOf } from "../document/references";
 import { captionStyleOf } from "../document/twins";
 import { duplicated, inserted } from "./arrange";
 import { withCaptionsCopied } from "./captions";
@@ -36,6 +36,7 @@ import {
   withRoom,
   withoutBrokenTransitions,
 } from "./command";
+import { withCoverMoved, withCoversFrozen, withCoversSplit } from "./covers";
 import { withInnerTimesShifted } from "./overlays";
 
 export type Grip = "body" | "start" | "end";
@@ -175,6 +176,7 @@ export function retimed(context: Context, span: ElementSpan, grip: Grip, time: n
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
   if (grip === "body") edit.text = withInnerTimesShifted(edit.text, path, element, by);
+  if (grip === "body") edit.text = withCoverMoved(context, edit.text, { path, start: time, end: span.end + by });
   if (isContainer(element) && "duration" in fields) edit.text = withContentToEnd(edit.text, layoutOf(context), span);
   if (grip === "end") edit.text = withEndKept(context, edit.text, span, time);
   let growth = grip === "end" ? time - span.end : -by;
@@ -213,7 +215,7 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
   return isSingle(element) && isLinear(element) && canDrag(element, "end") ? undefined : "the template computes it";
 }
 
-/** Splits the selected element at the playhead, or else the clip there. Selects the second part. */
+/** Splits the selected element at the playhead, or else the clip there. A cover means its clip. Selects the second part. */
 export function split(context: Context, roles: MotionRoles): Edit {
   const layout = layoutOf(context);
   const time = Math.round(context.time * layout.frame_rate) / layout.frame_rate;
@@ -222,21 +224,30 @@ export function split(context: Context, roles: MotionRoles): Edit {
   const spans = layout.elements.filter(
     ({ start, end }) => Math.min(time - start, end - time) > 0.9 / layout.frame_rate,
   );
+  const selected = clipUnder(composition, context.selected) ?? context.selected;
   const span =
-    spans.find(({ path }) => path === context.selected && !captionStyleOf(elements.get(path))) ??
+    spans.find(({ path }) => path === selected && !captionStyleOf(elements.get(path))) ??
     spans.findLast(({ path }) => clipsOf(composition, parentOf(path)).has(path));
   const element = span && elements.get(span.path);
   if (!span || !element) throw new Error("Move the playhead into the element that you want to split.");
   const first = span.path;
   const { text: original, id } = named(context.text, first);
+  const covers = coversOf(composition, first);
   const isNeededWhole = referencesOf(composition).some(
-    ({ field, value, hasPhrase }) =>
-      value === id && (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
+    ({ owner, field, value, hasPhrase }) =>
+      value === id &&
+      !covers.includes(owner) &&
+      (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
   );
   const obstacle = isNeededWhole
     ? "a phrase, a mask, a waveform, a duration or a position needs all of it"
     : obstacleToSplit(element, elements.get(parentOf(first)));
   if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
+  for (const cover of covers.flatMap((path) => elements.get(path) ?? [])) {
+    // Its keyframes are divided, and nothing refers to its parts.
+    const obstacle = obstacleToSplit({ ...cover, keyframes: undefined, if: undefined, unless: undefined });
+    if (obstacle) throw new Error(`Cannot split “${labelOf(cover)}” with its clip: ${obstacle}.`);
+  }
 
   const { text: copied, selected: second } = duplicated(original, first);
   let text = copied;
@@ -254,7 +265,9 @@ export function split(context: Context, roles: MotionRoles): Edit {
   edit(first, { ...endTrimmed(element, span, time), fade_out_duration: undefined }, "exit");
   const entrance = { fade_in_duration: undefined, animation_preset: undefined };
   edit(second, { time: { after: id }, ...startTrimmed(element, time - span.start), ...entrance }, "entrance");
-  return withoutBrokenTransitions(context, { text: withCaptionsCopied(text, first, second), selected: second });
+  text = withCaptionsCopied(text, first, second);
+  const seconds = { cut: time - span.start, length: span.end - span.start };
+  return withoutBrokenTransitions(context, withCoversSplit(text, { first, second }, seconds, roles));
 }
 
 /** Pauses the video at the playhead: it plays, holds that frame, and resumes. */
@@ -265,8 +278,7 @@ export function freeze(context: Context, roles: MotionRoles): Edit {
   const look = Object.fromEntries(Object.entries(rest).filter(([name]) => !PLAYBACK.includes(name)));
   const still = { ...look, name: "Freeze frame", freeze_at: rest.freeze_at ?? rest.in_point, duration: FREEZE_SECONDS };
   const first = childPath(parentOf(selected), indexOf(selected) - 1);
-  return withRoom(context, {
-    text: chainedAfter(inserted(text, selected, inline(still)).text, selected, first),
-    selected,
-  });
+  const chained = chainedAfter(inserted(text, selected, inline(still)).text, selected, first);
+  const second = childPath(parentOf(selected), indexOf(selected) + 1);
+  return withRoom(context, withCoversFrozen(chained, second, selected));
 }

@@ -20,6 +20,7 @@ import {
   indexOf,
   inline,
   isContainer,
+  labelOf,
   parentOf,
   parse,
   scenesAbove,
@@ -28,7 +29,7 @@ import {
 import { withFields, without } from "../document/json";
 import { quantity } from "../document/lengths";
 import { isDraggable } from "../document/placement";
-import { transitionsOf } from "../document/references";
+import { coversOf, transitionsOf } from "../document/references";
 import { duplicated, inserted, reordered } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import {
@@ -41,6 +42,7 @@ import {
   withRoom,
   withoutBrokenTransitions,
 } from "./command";
+import { withCoversCopied } from "./covers";
 import { levelOf, topLevel } from "./presets";
 import { removed } from "./removal";
 
@@ -105,8 +107,13 @@ function raised(composition: Composition, path: string): Values {
   const element = elementsOf(composition).get(path);
   if (!element || element.type === "audio" || containerAt(composition, parentOf(path))?.type === "box") return {};
   const y = quantity(element.y ?? "50%");
+  // Covers would stay behind.
   const moves =
-    y?.unit === "%" && isDraggable(element, "y") && element.type !== "scene" && !fillsCanvas(composition, element);
+    y?.unit === "%" &&
+    !coversOf(composition, path).length &&
+    isDraggable(element, "y") &&
+    element.type !== "scene" &&
+    !fillsCanvas(composition, element);
   return { z_index: levelOf(element) + 1, ...(moves && { y: `${rounded(y.amount + (y.amount > 50 ? -5 : 5))}%` }) };
 }
 
@@ -115,10 +122,13 @@ export function duplicate(context: Context): Edit {
   const { text, selected } = context;
   const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
   const edit = duplicated(text, selected);
-  if (!clip) return { ...edit, text: withFields(edit.text, steps(edit.selected), raised(parse(text), selected)) };
+  if (!clip) {
+    const above = withFields(edit.text, steps(edit.selected), raised(parse(text), selected));
+    return withCoversCopied(above, selected, edit.selected);
+  }
   if (isSingle(clip) && !isSequenced(text, selected))
     edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);
-  return withRoom(context, withoutBrokenTransitions(context, edit));
+  return withRoom(context, withoutBrokenTransitions(context, withCoversCopied(edit.text, selected, edit.selected)));
 }
 
 /** Moves an element in its list. A chain that played in the order of the list continues to. */
@@ -172,6 +182,11 @@ export function overlay(context: Context): Edit {
   const siblings = childrenOf(composition, parentOf(selected));
   const clip = siblings.get(selected);
   if (chain.length < 2 || isContainer(clip)) throw new Error("Select one of several clips to put it over the others.");
+  const cover = siblings.get(coversOf(composition, selected)[0] ?? "");
+  if (cover)
+    throw new Error(
+      `“${labelOf(cover)}” would miss the smaller picture. Delete it, choose Overlay, and then add it again.`,
+    );
   const layout = layoutOf(context);
   const lengthOf = (path: string): number => (spanOf(layout, path)?.end ?? 0) - (spanOf(layout, path)?.start ?? 0);
   const below = chain.filter((path) => path !== selected).slice(Math.max(0, chain.indexOf(selected) - 1));

@@ -2,6 +2,7 @@
 import type { JSONPath } from "jsonc-parser";
 import {
   type Composition,
+  type Element,
   type Values,
   asText,
   childrenOf,
@@ -112,6 +113,39 @@ export function captionsOf(composition: Composition, path: string): string[] {
   return [...siblings]
     .filter(([, { type, follow, transcript_source }]) => type === "text" && (follow ?? transcript_source) === id)
     .map(([captions]) => captions);
+}
+
+/**
+ * The ID of the clip that an element covers. A cover is a shape that starts with its clip, and either takes its duration
+ * from that or has a backdrop filter. Formulas and phrases do not tell which frames it hides.
+ */
+export function coveredId({ type, time, duration, backdrop_blur, backdrop_pixelate }: Element): string | undefined {
+  if (type !== "shape" || !isObject(time) || time.phrase || typeof time.offset === "string") return undefined;
+  const isTied = isObject(duration)
+    ? duration.of === time.with && ![duration.offset, duration.factor].some((value) => typeof value === "string")
+    : typeof duration === "number" && (backdrop_blur ?? backdrop_pixelate);
+  return isTied ? asText(time.with) || undefined : undefined;
+}
+
+/** The path of the footage that the element at `path` covers. Siblings with conditions may share an ID. */
+export function clipUnder(composition: Composition, path: string): string | undefined {
+  const siblings = childrenOf(composition, parentOf(path));
+  const cover = siblings.get(path);
+  const id = cover && coveredId(cover);
+  if (!id || [...siblings.values()].some(({ mask, offset_path }) => cover.id && [mask, offset_path].includes(cover.id)))
+    return undefined;
+  const clips = [...siblings].filter(([, one]) => one.id === id && ["video", "image", "media"].includes(one.type));
+  const conditionOf = (element: Element): string => JSON.stringify([element.if, element.unless]);
+  return clips.find(([, clip]) => clips.length === 1 || conditionOf(clip) === conditionOf(cover))?.[0];
+}
+
+/** The paths of the siblings that cover a clip. */
+export function coversOf(composition: Composition, path: string): string[] {
+  const siblings = childrenOf(composition, parentOf(path));
+  const id = siblings.get(path)?.id;
+  return [...siblings]
+    .filter(([other, element]) => id && coveredId(element) === id && clipUnder(composition, other) === path)
+    .map(([cover]) => cover);
 }
 
 /** The transitions between the children of `parent`. */

@@ -4,6 +4,7 @@ import { useRef } from "preact/hooks";
 import { Dialog } from "../../shared/components";
 import { usePoll } from "../../shared/hooks";
 import { inserted } from "../commands/arrange";
+import { withCover } from "../commands/blur";
 import { transcribe, withVoice, withWaveform } from "../commands/captions";
 import { type MotionRoles, addEffect, addMotion } from "../commands/catalogue";
 import type { Command } from "../commands/command";
@@ -47,6 +48,7 @@ function apply(command: Command): void {
 }
 
 function add(preset: Element): Command {
+  if (preset === PRESETS.blur) return (context) => withCover(context, preset);
   return preset.type === "scene"
     ? (context) => withClip(context, preset)
     : onPage((context) => withPreset(context, preset));
