@@ -1,12 +1,15 @@
 //! SVG: drawn anew for each size that it is shown at, with nothing but fonts from outside its own file.
 
 mod context;
+mod cost;
 mod css;
 #[cfg(test)]
 mod exports;
 mod inline;
 mod normalize;
 mod transform;
+#[cfg(test)]
+mod zoom;
 
 use std::fmt::Display;
 use std::fs::File;
@@ -17,11 +20,8 @@ use std::sync::{Arc, OnceLock};
 use encoding_rs::{Encoding, UTF_8};
 use image::{ImageFormat, ImageReader};
 use resvg::tiny_skia::{Pixmap, Transform};
-use resvg::usvg::filtra_types::Primitive;
 use resvg::usvg::roxmltree::{self, Document, Node as XmlNode, ParsingOptions};
-use resvg::usvg::{
-    Error, Group, ImageHrefResolver, ImageKind, Node, NonZeroRect, Options, Resolvers, Size, Tree,
-};
+use resvg::usvg::{Error, ImageHrefResolver, ImageKind, Options, Resolvers, Size, Tree};
 
 use shaders::cpu::simd::single;
 
@@ -39,12 +39,6 @@ use framelane_types::file_kind;
 const LARGEST: u64 = 32 << 20;
 /// Most elements that lie within one another.
 const DEEPEST: u32 = 256;
-/// What drawing may take: pixels that are touched, each as often as it is. About twenty seconds.
-const MOST_WORK: f64 = 17e9;
-/// The least that an element takes, in pixels.
-const LEAST_WORK: f64 = 1024.0;
-/// Most pixels of canvases that are held at once, each for a group that is drawn by itself first.
-const MOST_HELD: f64 = (1 << 28) as f64;
 
 /// The limit of `usvg`, which counts the copies that `<use>` makes.
 const MAX_ELEMENTS: u32 = 1_000_000;
@@ -117,16 +111,7 @@ impl Svg {
             single(-left * whole.0),
             single(-top * whole.1),
         );
-        let mut cost = Cost::new((width, height), transform);
-        let is_plain = true;
-        cost.add(self.tree.root(), 0.0, is_plain);
-        if cost.work > MOST_WORK || cost.held > MOST_HELD {
-            let message = format!(
-                "the SVG is too complex to rasterise at {width}×{height}: the limits are \
-                 {MOST_WORK} pixel operations and {MOST_HELD} pixels in layers; export it as PNG"
-            );
-            return Err(RenderError::Limit(message));
-        }
+        cost::check(&self.tree, transform, (width, height))?;
         let mut pixels = Pixmap::new(width, height)
             .ok_or_else(|| RenderError::Picture("the SVG has no size".to_owned()))?;
         resvg::render(&self.tree, transform, &mut pixels.as_mut());
@@ -303,103 +288,6 @@ fn whole(length: f32) -> u32 {
     )]
     let whole = length.round().max(1.0) as u32;
     whole
-}
-
-/// What drawing takes, in pixels, before anything is drawn.
-struct Cost {
-    transform: Transform,
-    canvas: (f64, f64),
-    work: f64,
-    held: f64,
-}
-
-impl Cost {
-    fn new((width, height): (u32, u32), transform: Transform) -> Self {
-        Self {
-            transform,
-            canvas: (width.into(), height.into()),
-            work: 0.0,
-            held: 0.0,
-        }
-    }
-
-    /// Pixels of a place; what lies outside the canvas is not drawn, but `around` it may be worked on.
-    fn area(&self, place: Option<NonZeroRect>, around: f64) -> f64 {
-        let area = place.map_or(0.0, |place| {
-            let scale = f64::from(self.transform.sx) * f64::from(self.transform.sy);
-            f64::from(place.width()) * f64::from(place.height()) * scale
-        });
-        area.clamp(0.0, self.canvas.0 * self.canvas.1 * around)
-    }
-
-    /// Whether a place in the drawing's coordinates misses the canvas.
-    fn is_outside(&self, place: Option<NonZeroRect>) -> bool {
-        place
-            .and_then(|place| place.transform(self.transform))
-            .is_some_and(|place| {
-                place.right().min(place.bottom()) < 0.0
-                    || f64::from(place.left()) > self.canvas.0
-                    || f64::from(place.top()) > self.canvas.1
-            })
-    }
-
-    /// Adds a group, above canvases of `held` pixels. `is_plain`: it is drawn where its bounds say, and not for a filter,
-    /// mask or pattern.
-    fn add(&mut self, group: &Group, held: f64, is_plain: bool) {
-        if self.work > MOST_WORK {
-            return;
-        }
-        let area = self.area(group.abs_layer_bounding_box(), 1.0);
-        let held = held + if group.should_isolate() { area } else { 0.0 };
-        self.held = self.held.max(held);
-        self.work += LEAST_WORK
-            + if group.should_isolate() {
-                4.0 * area
-            } else {
-                0.0
-            };
-        for filter in group.filters() {
-            // The library works on up to five times the canvas each way.
-            let region = self.area(Some(filter.rect()), 25.0);
-            self.held = self.held.max(held + 3.0 * region);
-            let steps = filter.nodes().iter().map(|node| weight(&node.primitive));
-            self.work += region * steps.sum::<f64>();
-        }
-        let is_plain = is_plain && group.filters().is_empty();
-        for node in group.children() {
-            self.work += LEAST_WORK;
-            let place = node.abs_layer_bounding_box();
-            if !(is_plain && matches!(node, Node::Path(_)) && self.is_outside(place)) {
-                self.work += self.area(place, 1.0);
-            }
-            match node {
-                Node::Group(group) => self.add(group, held, is_plain),
-                Node::Text(text) => self.add(text.flattened(), held, false),
-                Node::Image(image) => {
-                    let size = image.size();
-                    self.work += f64::from(size.width()) * f64::from(size.height()) * 4.0;
-                }
-                Node::Path(_) => {}
-            }
-            node.subroots(|root| {
-                self.work += self.area(node.abs_layer_bounding_box(), 1.0);
-                self.add(root, held, false);
-            });
-        }
-    }
-}
-
-/// How often a filter's step touches each pixel.
-fn weight<I>(step: &Primitive<I>) -> f64 {
-    match step {
-        Primitive::Turbulence(noise) => 32.0 * f64::from(noise.num_octaves.max(1)),
-        Primitive::ConvolveMatrix(matrix) => f64::from(matrix.order_x) * f64::from(matrix.order_y),
-        Primitive::Morphology(shape) => {
-            8.0 + 4.0 * f64::from(shape.radius_x.max(0.0) + shape.radius_y.max(0.0))
-        }
-        Primitive::GaussianBlur(_) | Primitive::DropShadow(_) => 24.0,
-        _ => 8.0,
-    }
 }
 
 #[cfg(test)]
