@@ -25,7 +25,7 @@ const CASES: usize = 150;
 const DISTANCE: f64 = 1.0;
 
 /// Numbers without order, the same on every run.
-struct Dice {
+pub(crate) struct Dice {
     state: u64,
     /// How often each list was asked: every name of a list has its turn.
     turns: BTreeMap<&'static str, usize>,
@@ -33,6 +33,14 @@ struct Dice {
 }
 
 impl Dice {
+    pub(crate) fn new(seed: u64) -> Self {
+        Self {
+            state: seed,
+            turns: BTreeMap::new(),
+            seen: BTreeSet::new(),
+        }
+    }
+
     fn roll(&mut self) -> f64 {
         self.state ^= self.state << 13;
         self.state ^= self.state >> 7;
@@ -40,22 +48,22 @@ impl Dice {
         f64::from(u32::try_from(self.state >> 32).unwrap()) / f64::from(u32::MAX)
     }
 
-    fn between(&mut self, least: f64, most: f64) -> f64 {
+    pub(crate) fn between(&mut self, least: f64, most: f64) -> f64 {
         ((least + (most - least) * self.roll()) * 100.0).round() / 100.0
     }
 
     /// A whole number from 0 on.
-    fn below(&mut self, end: u32) -> u32 {
+    pub(crate) fn below(&mut self, end: u32) -> u32 {
         let word = u32::try_from(self.state >> 32).unwrap();
         self.roll();
         word % end
     }
 
-    fn chance(&mut self, share: f64) -> bool {
+    pub(crate) fn chance(&mut self, share: f64) -> bool {
         self.roll() < share
     }
 
-    fn next(&mut self, list: &'static str, names: &[&str]) -> Value {
+    pub(crate) fn next(&mut self, list: &'static str, names: &[&str]) -> Value {
         let turn = self.turns.entry(list).or_default();
         let name = names[*turn % names.len()];
         *turn += 1;
@@ -328,11 +336,7 @@ fn check_planar(
 fn whatever_validates_is_drawn_alike_by_both() {
     let cases = std::env::var("FRAMELANE_CASES").ok();
     let cases = cases.and_then(|cases| cases.parse().ok()).unwrap_or(CASES);
-    let mut dice = Dice {
-        state: 0x2545_f491_4f6c_dd1d,
-        turns: BTreeMap::new(),
-        seen: BTreeSet::new(),
-    };
+    let mut dice = Dice::new(0x2545_f491_4f6c_dd1d);
     let mut planar = PlanarCompositor::new(u64::MAX);
     let drawn_apart = (0..cases).filter_map(|case| {
         let composition = dice.composition();
@@ -391,11 +395,7 @@ fn whatever_validates_is_drawn_alike_by_both() {
 
 #[test]
 fn a_plain_scene_changes_no_frame() {
-    let mut dice = Dice {
-        state: 0x5eed_5ce2e,
-        turns: BTreeMap::new(),
-        seen: BTreeSet::new(),
-    };
+    let mut dice = Dice::new(0x5eed_5ce2e);
     for _ in 0..60 {
         let mut flat = dice.composition();
         let mut scene = json!({"type": "scene", "duration": flat["duration"], "transitions": flat["transitions"]});

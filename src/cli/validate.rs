@@ -41,7 +41,11 @@ fn findings(
         match composition::validate_request(&tree, &crate::app::composition_limits(&settings)) {
             Ok(validated) => {
                 let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
-                (Vec::new(), validated.with_layout_warnings(&text).warnings)
+                let validated = validated.with_layout_warnings(&text);
+                match validated.violations() {
+                    violations if violations.is_empty() => (violations, validated.warnings),
+                    violations => (violations, Vec::new()),
+                }
             }
             Err(violations) => (violations, Vec::new()),
         };

@@ -45,19 +45,13 @@ pub fn is_opaque(frame: &Frame) -> bool {
 #[must_use]
 pub fn is_opaque_source(info: &MediaInfo, file: &Path) -> bool {
     match info.container.as_str() {
-        "jpeg" | "jpg" => true,
         "png" if info.is_still() => {
             let header = File::open(file)
                 .ok()
                 .and_then(|file| PngDecoder::new(BufReader::new(file)).ok());
             header.is_some_and(|header| !header.color_type().has_alpha())
         }
-        _ if info.is_image() => false,
-        _ => info.video.as_ref().is_some_and(|video| {
-            video.plain
-                || ["h264", "h265", "av1", "mpeg2", "mpeg4", "mjpeg"]
-                    .contains(&video.codec.as_str())
-        }),
+        _ => info.is_opaque(),
     }
 }
 

@@ -278,6 +278,10 @@ pub(super) fn prepare(
         speech::write_json(&order.out.join(late::NUMBERS_FILE), &decision.numbers)?;
     }
     let mut known = resolve(tools, probed, &[], limits, run)?;
+    known
+        .timeline
+        .check_warnings(&known.warnings)
+        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
         known

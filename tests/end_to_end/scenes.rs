@@ -3,9 +3,11 @@
 use std::path::Path;
 
 use anyhow::Result;
+use chaos::client::Client;
 use image::RgbImage;
 use serde_json::{Value, json};
 
+use super::observe::{TIMEOUT, until_finished};
 use crate::support::clips::ffmpeg;
 use crate::support::server::{node, shared_turn};
 
@@ -297,5 +299,70 @@ async fn tiles_and_rounded_sizes_leave_no_background() -> Result<()> {
             "at {scale}"
         );
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_redaction_goes_through_a_push_or_fails_its_render() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let source = "color=black:s=160x90:r=10:d=2,drawbox=x=78:y=43:w=4:h=4:c=white:t=fill";
+    ffmpeg(&["-f", "lavfi", "-i", source], &[], &bench.file("dot.mp4"));
+    let origin = bench.origin().await?;
+    let node = node().slots(1).start().await?;
+    let client = Client::open(node.api()?);
+    let url = origin.url("dot.mp4");
+    let filter = |duration: Value| json!({"type": "shape", "shape": "rectangle", "width": 40, "height": 40, "duration": duration, "backdrop_pixelate": 20});
+    let pushed = |filter: Value, second: Value| {
+        let mut body = canvas(&json!([
+            {"type": "video", "id": "a", "source_url": url, "duration": 1},
+            {"type": "video", "source_url": url, "time": 1, "duration": second, "color_overlay": "navy"},
+            filter,
+        ]));
+        body["transitions"] = json!([{"type": "push_left", "duration": 0.8}]);
+        body
+    };
+
+    let covered = pushed(filter(json!({"of": "a"})), json!(1));
+    let rendered = bench.rendered(client.api(), &covered).await?;
+    assert_eq!(rendered.render["warnings"], json!([]));
+    let brightest = |frame: &RgbImage| frame.pixels().map(|pixel| pixel[0]).max();
+    let levels = Vec::from_iter(frames(&rendered.file).iter().filter_map(brightest));
+    assert!(
+        levels.len() == 20 && levels.iter().all(|level| *level < 40),
+        "{levels:?}"
+    );
+
+    // The request alone decides this one.
+    let mut spanning = pushed(filter(json!(2)), json!(1));
+    let rejected = client.call("POST", "/v1/renders", Some(&spanning)).await?;
+    let detail = &rejected.body["error"]["details"][0];
+    assert_eq!(rejected.status, 422, "{}", rejected.body);
+    assert_eq!(
+        [&detail["code"], &detail["path"]],
+        ["redaction_uncovered", "elements[2]"]
+    );
+
+    let open = pushed(filter(json!(2)), Value::Null);
+    let id = client.make("/v1/renders", &open).await?;
+    let error = client.ended(&id, TIMEOUT).await?["error"].take();
+    assert_eq!(
+        [&error["code"], &error["path"]],
+        ["redaction_uncovered", "elements[2]"]
+    );
+
+    let mut template = pushed(filter(json!("{{length}}")), json!(1));
+    template["variables"] = json!({"length": {"type": "number"}});
+    let batch = json!({"render_request": template, "rows": [{"length": 2}, {"length": 1}]});
+    let path = format!("/v1/batches/{}", client.make("/v1/batches", &batch).await?);
+    until_finished(client.api(), &path).await?;
+    let rows = client.call("GET", &path, None).await?.body["rows"].take();
+    assert_eq!([&rows["failed"], &rows["completed"]], [1, 1]);
+
+    spanning["at"] = json!(1);
+    spanning["layout"] = json!(true);
+    let preview = client.call("POST", "/v1/preview", Some(&spanning)).await?;
+    assert_eq!(preview.status, 200, "{}", preview.body);
+    assert_eq!(preview.body["warnings"][0]["code"], "redaction_uncovered");
     Ok(())
 }

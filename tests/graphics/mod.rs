@@ -16,6 +16,7 @@ mod motion_blur;
 mod overflow;
 mod path_following;
 mod polylines;
+mod redaction;
 mod shapes;
 mod spans;
 mod steady_text;

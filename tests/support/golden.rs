@@ -192,6 +192,11 @@ pub fn staged(composition: &Value) -> (Scene, Vec<Picture>) {
 
 /// An output frame of a composition, ready to draw.
 pub fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>) {
+    staged_frames(composition, Some(frame)).unwrap().remove(0)
+}
+
+/// One frame as a preview draws it, or else all. `None`: that render fails.
+pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scene, Vec<Picture>)>> {
     static ENGINE: OnceLock<Arc<TextEngine>> = OnceLock::new();
     let engine = Arc::clone(ENGINE.get_or_init(|| Arc::new(TextEngine::new())));
     let limits = Limits::default();
@@ -224,12 +229,15 @@ pub fn staged_at(composition: &Value, frame: u64) -> (Scene, Vec<Picture>) {
         });
         files.push(file);
     }
-    let (timeline, _): (Timeline, _) =
-        Timeline::resolve(valid, sources, engine.as_ref(), &limits).unwrap();
-    let shown = timeline.evaluate(FrameIndex(frame));
+    let (timeline, warnings) = Timeline::resolve(valid, sources, engine.as_ref(), &limits).unwrap();
     let mut stage = Stage::new(engine, &timeline, &files, 1 << 24);
-    let pictures = pictures_of(&shown, &timeline, &files, &mut stage);
-    (shown.scene, pictures)
+    let frames = only.map_or(0..timeline.frames, |frame| frame..frame + 1);
+    let staged = frames.map(|frame| {
+        let shown = timeline.evaluate(FrameIndex(frame));
+        let pictures = pictures_of(&shown, &timeline, &files, &mut stage);
+        (shown.scene, pictures)
+    });
+    (only.is_some() || timeline.check_warnings(&warnings).is_ok()).then(|| staged.collect())
 }
 
 /// The picture of each layer. The reference draws nested scenes.
@@ -459,7 +467,7 @@ fn against_stored(name: &str, reference: &Pixels) {
     }
 }
 
-fn on_backend(
+pub fn on_backend(
     backend: &mut dyn Compositor,
     name: &str,
     scene: &Scene,

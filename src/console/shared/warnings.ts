@@ -16,6 +16,8 @@ export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["mask_ends_early", "warning"],
   ["background_visible", "warning"],
   ["backdrop_uncovered", "warning"],
+  ["filter_hidden", "warning"],
+  ["redaction_uncovered", "warning"],
   ["text_off_canvas", "warning"],
   ["duration_exceeds_source", "warning"],
   ["audio_cut_off", "warning"],

@@ -45,6 +45,10 @@ pub enum ViolationCode {
     UnsupportedCombination,
     /// More than the server's limits allow.
     LimitExceeded,
+    /// A backdrop filter is below the footage that it is meant for.
+    FilterHidden,
+    /// A redaction would miss its footage in some frames.
+    RedactionUncovered,
 }
 
 /// Something a client should know that stops nothing.
@@ -91,6 +95,21 @@ impl Warning {
     ) -> Self {
         let [from, to] = [span.0, span.1].map(|time| (time.as_f64() * 1000.0).round() / 1000.0);
         Self::of(path, code, format!("from {from} s to {to} s, {message}")).between(from, to)
+    }
+
+    /// The violation that it is for a render, if only a preview can go on with it.
+    pub(crate) fn violation(&self) -> Option<Violation> {
+        let code = match WarningCode::parse(&self.code)? {
+            WarningCode::FilterHidden => ViolationCode::FilterHidden,
+            WarningCode::RedactionUncovered => ViolationCode::RedactionUncovered,
+            _ => return None,
+        };
+        Some(Violation {
+            path: self.path.clone(),
+            code,
+            message: self.message.clone(),
+            suggestion: None,
+        })
     }
 
     /// The same, about a part of the output, in seconds.

@@ -110,8 +110,14 @@ warning_codes! {
             cause: "Full-frame footage or scenes end, and leave the default background with at most their overlays and captions",
             remedy: "Lengthen the element or close the gap; set `background_color` if it is intended";
         BackdropUncovered = "backdrop_uncovered", Warning,
-            cause: "A transition or a held frame shows what a [backdrop filter](elements/shape.md#backdrop-filters) hides",
-            remedy: "Put the shape and the footage into one scene";
+            cause: "A transition or a held frame shows what [frosted glass](elements/shape.md#backdrop-filters) blurs",
+            remedy: "Let it start and end with the footage, or put both into one scene";
+        FilterHidden = "filter_hidden", Warning,
+            cause: "In a preview: footage hides a backdrop filter, so the [render fails](#render-failures)",
+            remedy: "Raise its `z_index`, or remove that";
+        RedactionUncovered = "redaction_uncovered", Warning,
+            cause: "In a preview: a redaction misses its footage in some frames, so the [render fails](#render-failures)",
+            remedy: "Let it start and end with the footage, or put both into one scene";
         TextOffCanvas = "text_off_canvas", Warning,
             cause: "Text at rest, or its background, crosses an edge of the canvas",
             remedy: "Reduce `font_size`, wrap it or move it";

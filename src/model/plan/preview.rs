@@ -19,8 +19,9 @@ pub fn placeholders(
     if composition.has_relative_times()
         || !composition.elements.iter().all(is_independent)
         || !composition.groups.is_empty()
+        || composition.elements.iter().any(Element::has_backdrop)
     {
-        // Any source may decide the time or position of another element.
+        // Any source may decide the time, position or stacking order of another element.
         return Vec::new();
     }
     let visible = || {

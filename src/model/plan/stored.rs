@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 28;
+pub const VERSION: u32 = 29;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -122,8 +122,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                28,
-                "9fbb08204c6fc482e2e044669b8ddd27a9030c765d4eb6e5dfa5bb009707f9e9"
+                29,
+                "008f2e197ef982c50efe8417da649a005c104923a7cf540de5384f3751b036ef"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

@@ -3,48 +3,21 @@
 use shaders::catalogue::{Blend, Mixing, Transition};
 
 use super::cuts::{Span, without};
-use super::drawn::{Edges, clipped, grown};
-use super::{Passage, Timeline, layout, motions};
-use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Warning, WarningCode};
+use super::footprint::{Footprint, covers_most, encloses, footprints, shared};
+use super::{Passage, Timeline, motions};
+use crate::composition::{Element, ElementKind, Fill, Warning, WarningCode};
 
-/// A visual element on the output.
-struct Placed<'a> {
-    element: &'a Element,
-    /// Its own frames.
-    own: Span,
-    /// Those and the frames in which transitions or holds show it.
-    drawn: Span,
-    /// Its box on the canvas, in the middle of its time.
-    bounds: Edges,
-}
-
-fn shared(one: Span, other: Span) -> Option<Span> {
-    Some((one.0.max(other.0), one.1.min(other.1))).filter(|(start, end)| start < end)
-}
-
-impl Placed<'_> {
-    fn meets(&self, other: &Self) -> bool {
-        let overlaps = |axis: usize| {
-            self.bounds[axis].max(other.bounds[axis])
-                < self.bounds[axis + 2].min(other.bounds[axis + 2])
-        };
-        overlaps(0) && overlaps(1) && shared(self.own, other.own).is_some()
-    }
-
-    fn encloses(&self, other: &Self) -> bool {
-        let outer = grown(self.bounds, (1.0, 1.0));
-        (0..2).all(|axis| {
-            outer[axis] <= other.bounds[axis] && other.bounds[axis + 2] <= outer[axis + 2]
-        })
-    }
-
-    fn is_footage(&self) -> bool {
-        matches!(
-            self.element.kind,
-            ElementKind::Video(_) | ElementKind::Image(_)
-        )
-    }
+/// Whether an element is a backdrop filter without children, a visible fill or an exit motion. Others are frosted glass.
+pub(super) fn is_redaction(timeline: &Timeline, element: &Element) -> bool {
+    let is_bare = || match &element.kind {
+        ElementKind::Shape(shape) => matches!(shape.fill, Fill::Solid(color) if color.a == 0),
+        ElementKind::Scene(scene) => {
+            let mut children = timeline.composition.children(Some(element.index));
+            scene.background_color.a == 0 && children.next().is_none()
+        }
+        _ => false,
+    };
+    element.has_backdrop() && is_bare() && !element.visual().is_some_and(motions::has_exit)
 }
 
 /// Whether a transition may show pixels away from their position.
@@ -93,64 +66,26 @@ fn warn(element: &Element, code: WarningCode, mut spans: Vec<Span>, message: &st
 
 impl Timeline {
     pub(super) fn backdrop_warnings(&self) -> Vec<Warning> {
-        let visible = || {
-            self.composition
-                .elements
-                .iter()
-                .filter(|element| element.is_visible())
-                .filter(|element| !self.composition.is_part_of_mask(element))
-        };
-        if !visible().any(reads_canvas) {
+        if !self.composition.elements.iter().any(reads_canvas) {
             return Vec::new();
         }
-        let all: Vec<Placed<'_>> = visible()
-            .filter_map(|element| self.placed(element))
-            .collect();
+        let mut all = footprints(self);
+        all.sort_by_key(|one| one.element.index);
         let mut warnings = Vec::new();
         for upper in all.iter().filter(|one| reads_canvas(one.element)) {
-            let is_below = |other: &&Placed<'_>| {
+            let is_below = |other: &&Footprint<'_>| {
                 !other.element.has_backdrop()
                     && other.meets(upper)
-                    && self.is_below(other.element, upper.element)
+                    && other.level < upper.level
+                    && !upper.is_part_of(other)
             };
-            let below: Vec<&Placed<'_>> = all.iter().filter(is_below).collect();
+            let below: Vec<&Footprint<'_>> = all.iter().filter(is_below).collect();
             warnings.extend(self.isolated(upper, &below));
             if upper.element.has_backdrop() {
                 warnings.extend(self.uncovered(upper, &below, &all));
             }
         }
         warnings
-    }
-
-    fn placed<'a>(&self, element: &'a Element) -> Option<Placed<'a>> {
-        let on_frames = |(start, end): Span, last: u64| {
-            (
-                self.time_of(self.frame_from(start)),
-                self.time_of(self.frame_from(end).min(last + 1)),
-            )
-        };
-        let own = on_frames(self.span(element)?, self.last_frame(element));
-        let middle = MediaTime::from((own.0 + own.1).ratio() / 2);
-        // A layer that is transparent just then counts with its box at rest.
-        let boxed = |element| match self.unclipped_layer(element, middle) {
-            Some(layer) => Some((layer.size, layer.transform)),
-            None => self
-                .placement(element)
-                .map(|placement| (placement.size, placement.transform)),
-        };
-        let (size, mut transform) = boxed(element)?;
-        for scene in self.composition.ancestors(element) {
-            transform = transform.then(&self.through_zoom(scene, middle, boxed(scene)?.1));
-        }
-        Some(Placed {
-            element,
-            own,
-            drawn: on_frames(self.drawn_span(element)?, self.last),
-            bounds: clipped(
-                layout::bounds(&transform, self.canvas(), [0.0, 0.0, size.0, size.1]),
-                self.canvas(),
-            ),
-        })
     }
 
     /// The transitions of an element, with their times.
@@ -174,10 +109,10 @@ impl Timeline {
     fn is_self_contained(
         &self,
         scene: &Element,
-        upper: &Placed<'_>,
-        below: &[&Placed<'_>],
+        upper: &Footprint<'_>,
+        below: &[&Footprint<'_>],
     ) -> bool {
-        let is_inside = |other: &Placed<'_>| {
+        let is_inside = |other: &Footprint<'_>| {
             self.composition
                 .ancestors(other.element)
                 .any(|outer| outer.index == scene.index)
@@ -185,16 +120,16 @@ impl Timeline {
         scene
             .scene()
             .is_some_and(|scene| scene.background_color.a == u8::MAX)
-            || below
-                .iter()
-                .any(|other| other.is_footage() && other.encloses(upper) && is_inside(other))
+            || below.iter().any(|other| {
+                other.is_footage() && encloses(other.bounds, upper.bounds) && is_inside(other)
+            })
     }
 
     /// Warnings if `upper` is in a scene that is composited without what `upper` is meant to read.
-    fn isolated(&self, upper: &Placed<'_>, below: &[&Placed<'_>]) -> Vec<Warning> {
+    fn isolated(&self, upper: &Footprint<'_>, below: &[&Footprint<'_>]) -> Vec<Warning> {
         let is_filter = upper.element.has_backdrop();
         for scene in self.composition.ancestors(upper.element) {
-            let is_outside = |other: &&Placed<'_>| self.is_below(other.element, scene);
+            let is_outside = |other: &&Footprint<'_>| self.is_below(other.element, scene);
             let misses_footage = self.background.is_some()
                 || below
                     .iter()
@@ -213,6 +148,19 @@ impl Timeline {
                 ("because it is not plain", vec![upper.drawn])
             };
             if !spans.is_empty() {
+                if let Some(subject) = self.missed_subject(scene, upper, below) {
+                    let message = format!(
+                        "the redaction does not cover {subject}: it is in {}, which is isolated {when}; move the footage \
+                         into the scene, or the redaction out of it",
+                        scene.path()
+                    );
+                    return warn(
+                        upper.element,
+                        WarningCode::RedactionUncovered,
+                        spans,
+                        &message,
+                    );
+                }
                 let what = if is_filter {
                     "backdrop filter"
                 } else {
@@ -234,12 +182,116 @@ impl Timeline {
         Vec::new()
     }
 
+    /// The path of what a redaction misses outside the isolated `scene`, unless it seems meant for something inside.
+    fn missed_subject<'a>(
+        &self,
+        scene: &Element,
+        filter: &Footprint<'_>,
+        below: &[&Footprint<'a>],
+    ) -> Option<&'a str> {
+        let (outside, inside): (Vec<&Footprint<'a>>, Vec<_>) = below
+            .iter()
+            .filter(|other| other.is_content() && other.touches(filter.bounds))
+            .partition(|other| self.is_below(other.element, scene));
+        let is_subject = |other: &&Footprint<'_>| {
+            covers_most(other.ink, filter.bounds)
+                || !other.is_footage() && covers_most(filter.bounds, other.ink)
+        };
+        if !is_redaction(self, filter.element) || inside.iter().any(is_subject) {
+            return None;
+        }
+        let is_neighbour = |other: &Footprint<'_>| {
+            self.passages_of(scene).any(|(passage, _)| {
+                self.lineage(other.element)
+                    .any(|part| passage.touches(part.index))
+            })
+        };
+        let subject = outside.into_iter().find(|other| !is_neighbour(other));
+        subject
+            .map(|other| other.element.path())
+            .or(self.background.map(|_| "background_image_url"))
+    }
+
+    /// The sides that an element or its scenes go through transitions with, and the times of that.
+    fn carriers<'a>(&'a self, element: &'a Element) -> impl Iterator<Item = (usize, Span)> {
+        self.covers
+            .iter()
+            .filter(|cover| {
+                self.lineage(element)
+                    .any(|part| part.index == cover.element)
+            })
+            .map(|cover| {
+                let (start, end) = (cover.frames.start, cover.frames.end);
+                (cover.side, (self.time_of(start), self.time_of(end)))
+            })
+    }
+
+    /// When `filter` is drawn in its place, or in the same side of a transition as `lower`.
+    fn reach(&self, filter: &Footprint<'_>, lower: &Footprint<'_>) -> Vec<Span> {
+        let carriers = Vec::from_iter(self.carriers(filter.element));
+        let mut spans = without(&[filter.drawn], carriers.iter().map(|one| one.1).collect());
+        let has_lower = |side: usize| {
+            self.lineage(lower.element).any(|part| part.index == side)
+                || self.carriers(lower.element).any(|(own, _)| own == side)
+        };
+        let together = carriers.into_iter().filter(|(side, _)| has_lower(*side));
+        spans.extend(together.map(|(_, span)| span));
+        spans
+    }
+
+    /// Whether a transition may move pixels out from under `filter`.
+    fn moves_away(&self, passage: &Passage, filter: &Footprint<'_>) -> bool {
+        let (width, height) = self.canvas();
+        let [left, top, right, bottom] = filter.bounds;
+        let is_full = [right - left >= width - 1.0, bottom - top >= height - 1.0];
+        self.transition_of(passage)
+            .is_some_and(|transition| match transition.kind.mixing {
+                Some(Mixing::Shift(_, direction)) => {
+                    (0..2).any(|axis| direction[axis] != 0 && !is_full[axis])
+                }
+                _ => displaces(transition.kind) && is_full != [true; 2],
+            })
+    }
+
+    /// The times within `span` at which transitions move `lower` away from `filter`, if `is_tied`, or lift it above that.
+    fn displaced(
+        &self,
+        filter: &Footprint<'_>,
+        lower: &Footprint<'_>,
+        span: Span,
+        is_tied: bool,
+    ) -> Vec<Span> {
+        let Some([branch, filter_branch]) = self.stacked(lower.element, filter.element) else {
+            return Vec::new();
+        };
+        let mut exposed = Vec::new();
+        let carried = Vec::from_iter(self.carriers(filter.element));
+        // Transitions further out carry the filter along.
+        let own = self
+            .lineage(lower.element)
+            .take_while(|side| side.index >= branch.index)
+            .map(|side| (side.index, lower.drawn));
+        for (side, during) in own.chain(self.carriers(lower.element)) {
+            for (passage, frames) in self.passages_of(&self.composition.elements[side]) {
+                let is_raised =
+                    side == branch.index && self.order_of(passage) > self.order(filter_branch);
+                let is_carried = carried
+                    .iter()
+                    .any(|(own, time)| passage.touches(*own) && shared(*time, frames).is_some());
+                if !is_carried && (is_raised || is_tied && self.moves_away(passage, filter)) {
+                    exposed.extend(shared(frames, during).and_then(|time| shared(time, span)));
+                }
+            }
+        }
+        exposed
+    }
+
     /// Warnings if what is below `filter` outlasts it, or a transition moves that away from it or above it.
     fn uncovered(
         &self,
-        filter: &Placed<'_>,
-        below: &[&Placed<'_>],
-        all: &[Placed<'_>],
+        filter: &Footprint<'_>,
+        below: &[&Footprint<'_>],
+        all: &[Footprint<'_>],
     ) -> Vec<Warning> {
         /// Other filters that are considered. It bounds the work for hundreds of them.
         const MAX_STAND_INS: usize = 4;
@@ -248,9 +300,14 @@ impl Timeline {
                 || start <= filter.drawn.1 && filter.drawn.1 < end
         };
         let stand_ins = all.iter().filter(|other| {
-            other.element.has_backdrop() && other.encloses(filter) && continues(other.drawn)
+            other.element.has_backdrop()
+                && encloses(other.bounds, filter.bounds)
+                && continues(other.drawn)
+                && other.element.common().parent == filter.element.common().parent
         });
-        let stand_ins: Vec<&Placed<'_>> = stand_ins.take(MAX_STAND_INS).chain([filter]).collect();
+        let stand_ins: Vec<&Footprint<'_>> =
+            stand_ins.take(MAX_STAND_INS).chain([filter]).collect();
+        let is_redaction = is_redaction(self, filter.element);
         let pixelates = matches!(&filter.element.kind, ElementKind::Shape(shape) if shape.backdrop_pixelate > 0.0);
         let home = self
             .composition
@@ -258,18 +315,17 @@ impl Timeline {
             .find(|scene| self.is_self_contained(scene, filter, below));
         let mut exposed = Vec::new();
         let mut subject = None;
-        for lower in below.iter().filter(|lower| {
-            lower.is_footage() || matches!(lower.element.kind, ElementKind::Text(_))
-        }) {
-            let Some([branch, filter_branch]) = self.stacked(lower.element, filter.element) else {
-                continue;
-            };
+        for lower in below
+            .iter()
+            .filter(|lower| lower.is_content() && lower.touches(filter.bounds))
+        {
             if home.is_some_and(|scene| self.is_below(lower.element, scene)) {
                 continue;
             }
             // Frosted glass that spans several shots hides nothing in particular.
-            let is_tied =
-                pixelates || lower.drawn.0 <= filter.own.0 && filter.own.1 <= lower.drawn.1;
+            let is_tied = is_redaction
+                || pixelates
+                || lower.drawn.0 <= filter.own.0 && filter.own.1 <= lower.drawn.1;
             let start = if filter.own.0 <= lower.own.0 {
                 lower.drawn.0
             } else {
@@ -283,44 +339,39 @@ impl Timeline {
             } else {
                 filter.own.1
             };
-            if start < filter.drawn.0 || filter.drawn.1 < end {
-                let covers = stand_ins.iter().filter(|other| {
-                    other.element.common().parent == filter.element.common().parent
-                        && self.is_below(lower.element, other.element)
-                });
-                exposed.extend(without(
+            let mut spans = self.displaced(filter, lower, (start, end), is_tied);
+            if start < filter.own.0 || filter.own.1 < end {
+                let covers = stand_ins.iter().filter(|other| other.level > lower.level);
+                let reach = covers.flat_map(|other| self.reach(other, lower));
+                spans.extend(without(
                     &[(start, end)],
-                    covers.map(|other| other.drawn).collect(),
+                    reach.chain([filter.own]).collect(),
                 ));
             }
-            // Transitions further out carry the filter along.
-            for side in self
-                .lineage(lower.element)
-                .take_while(|side| side.index >= branch.index)
-            {
-                for (passage, span) in self.passages_of(side) {
-                    let moves = self
-                        .transition_of(passage)
-                        .is_some_and(|transition| displaces(transition.kind));
-                    let is_raised = side.index == branch.index
-                        && self.order_of(passage) > self.order(filter_branch);
-                    exposed.extend(
-                        shared(span, (start, end)).filter(|_| moves && is_tied || is_raised),
-                    );
-                }
+            if !spans.is_empty() && !is_shielded(lower, filter, below) {
+                subject.get_or_insert(lower.element.path());
+                exposed.append(&mut spans);
             }
-            subject = subject.or((!exposed.is_empty()).then_some(lower.element.path()));
         }
+        let (what, code) = if is_redaction {
+            ("redaction", WarningCode::RedactionUncovered)
+        } else {
+            ("backdrop filter", WarningCode::BackdropUncovered)
+        };
         let message = format!(
-            "the backdrop filter does not cover {}, which a transition or a hold shows longer or elsewhere; put both into \
-             one scene, and give the transition to that",
+            "the {what} does not cover {}, which a transition or a hold shows longer or elsewhere; let it start and end with \
+             that element, or put both into one scene",
             subject.unwrap_or_default()
         );
-        warn(
-            filter.element,
-            WarningCode::BackdropUncovered,
-            exposed,
-            &message,
-        )
+        warn(filter.element, code, exposed, &message)
     }
+}
+
+/// Whether other footage is between `lower` and `filter` throughout, so that the filter is meant for that.
+fn is_shielded(lower: &Footprint<'_>, filter: &Footprint<'_>, below: &[&Footprint<'_>]) -> bool {
+    let shields = below.iter().filter(|other| {
+        other.level > lower.level && encloses(other.ink, filter.bounds) && other.conceals(lower.ink)
+    });
+    let together = Vec::from_iter(shared(lower.own, filter.own));
+    without(&together, shields.map(|other| other.own).collect()).is_empty()
 }

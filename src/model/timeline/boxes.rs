@@ -1,7 +1,5 @@
 //! Where and when each element is, for editors.
 
-use std::cmp::Reverse;
-
 use framelane_types::FrameIndex;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -108,12 +106,7 @@ impl Timeline {
         let mut stack: Vec<_> = children
             .filter_map(|element| Some((element, element.visual()?)))
             .collect();
-        stack.sort_by_key(|(element, visual)| {
-            (
-                visual.z_index,
-                Reverse(self.composition.depth(element.index)),
-            )
-        });
+        stack.sort_by_key(|(element, _)| self.order(element));
         for (element, visual) in stack {
             let found = self.drawn_at(element, at).and_then(|at| {
                 let layer = self.unclipped_layer(element, at)?;

@@ -162,19 +162,20 @@ impl<'a> Overlay<'a> {
     }
 }
 
-/// The siblings that are drawn above `clip`, from the bottom up, without captions.
-fn above<'a>(timeline: &'a Timeline, clip: &Element) -> Vec<&'a Element> {
+/// The siblings that are drawn above `clip` and the covers outside its scene, from the bottom up, without captions.
+fn above<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
     let siblings = timeline.composition.children(clip.common().parent);
     let mut above: Vec<_> = siblings
         .filter(|other| !other.is_mask() && !is_captions(other))
         .filter(|other| timeline.order(other) > timeline.order(clip))
         .collect();
     above.sort_by_key(|other| timeline.order(other));
+    above.extend(super::covers::outer(timeline, clip));
     above
 }
 
 /// What overlaps the frame of `clip` at `at`, and what overlaps that in turn.
-fn covers_of<'a>(timeline: &'a Timeline, clip: &Element, at: MediaTime) -> Vec<Overlay<'a>> {
+fn covers_of<'a>(timeline: &'a Timeline, clip: &'a Element, at: MediaTime) -> Vec<Overlay<'a>> {
     // A clip that is transparent just then may appear anywhere.
     let footage = bounds(timeline, clip, at);
     let overlays = above(timeline, clip)
@@ -194,7 +195,7 @@ fn covers_of<'a>(timeline: &'a Timeline, clip: &Element, at: MediaTime) -> Vec<O
 /// The overlays that start between two times, in order, with their bounds halfway through.
 fn later_overlays<'a>(
     timeline: &'a Timeline,
-    clip: &Element,
+    clip: &'a Element,
     after: MediaTime,
     before: MediaTime,
 ) -> Vec<Overlay<'a>> {

@@ -113,7 +113,12 @@ impl Timeline {
     }
 
     /// The pixels that `layer` may touch. `None`: any.
-    fn layer_bounds(&self, element: &Element, layer: &Layer, at: MediaTime) -> Option<Edges> {
+    pub(super) fn layer_bounds(
+        &self,
+        element: &Element,
+        layer: &Layer,
+        at: MediaTime,
+    ) -> Option<Edges> {
         let blur = layer.distortion.map_or(0.0, |distortion| distortion.blur);
         let only_blurs = layer.distortion.is_none_or(|own| {
             Distortion {
@@ -176,7 +181,7 @@ fn from_content(element: &Element, size: (f64, f64)) -> Option<Homography> {
     })
 }
 
-fn translation((e, f): (f64, f64)) -> Homography {
+pub(super) fn translation((e, f): (f64, f64)) -> Homography {
     Homography {
         e,
         f,

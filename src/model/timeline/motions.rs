@@ -319,10 +319,11 @@ fn stagger(motion: &Motion) -> Ratio<i128> {
 
 /// Whether a motion takes the element out of view.
 pub(super) fn has_exit(visual: &Visual) -> bool {
-    visual
-        .motion
-        .iter()
-        .any(|motion| motion.kind.hides && leaves(motion))
+    visual.motion.iter().any(is_exit)
+}
+
+pub(super) fn is_exit(motion: &Motion) -> bool {
+    motion.kind.hides && leaves(motion)
 }
 
 fn leaves(motion: &Motion) -> bool {

@@ -36,6 +36,8 @@ pub(super) struct View {
     pub(super) size: (u32, u32),
     /// Whether it is evaluated for warnings, which need hidden layers too.
     pub(super) is_survey: bool,
+    /// Whether transitions take their covers along. A survey finds those in their place.
+    pub(super) carries_covers: bool,
     /// The box of a nested canvas that never moves, in its pixels.
     pub(super) fixed_box: Option<Edges>,
     /// The time at which videos and animated images are sampled, if that is not the layout's.
@@ -225,6 +227,7 @@ impl Timeline {
             origin: (0.0, 0.0),
             size: (self.composition.width, self.composition.height),
             is_survey: true,
+            carries_covers: false,
             footage_time: None,
             fixed_box: None,
         }
@@ -240,6 +243,7 @@ impl Timeline {
             origin: (0.0, 0.0),
             size,
             is_survey: false,
+            carries_covers: true,
             footage_time: None,
             fixed_box: None,
         }

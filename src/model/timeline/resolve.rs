@@ -12,7 +12,7 @@ use super::ramp::Ramp;
 use super::span;
 use super::text_units;
 use super::{Caption, MediaInfo, Passage, Source};
-use super::{Groups, hold, looks};
+use super::{Groups, covers, hidden_filters, hold, looks};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
@@ -54,6 +54,10 @@ pub struct Timeline {
     pub passages: Vec<Passage>,
     /// The transitions that crossfade audio, those of type `cut` included.
     pub crossfades: Vec<Passage>,
+    /// What goes through transitions with their elements.
+    pub(super) covers: Vec<covers::Cover>,
+    /// The sibling that each backdrop filter is drawn directly above because that would hide it, by element index.
+    pub(super) raised: BTreeMap<usize, usize>,
     /// The layout of its groups.
     pub groups: Groups,
     /// The measured outlines of the shapes that elements follow.
@@ -123,7 +127,7 @@ pub trait TextMeasure {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct ResolveError {
-    /// `invalid_source` or `limit_exceeded`.
+    /// Such as `invalid_source` or `limit_exceeded`.
     pub code: String,
     /// A sentence.
     pub message: String,
@@ -208,10 +212,16 @@ impl Timeline {
             timeline.crossfades.extend(crossfades.then_some(passage));
             timeline.passages.extend(is_rendered.then_some(passage));
         }
+        let (raised, hidden) = hidden_filters::raise(&timeline);
+        timeline.raised = raised;
         timeline.hold_to_ends(&open_ended);
         timeline.holds.extend(hold::covers(&timeline));
         timeline.holds = super::masks::holds(&timeline);
+        timeline.covers = covers::find(&timeline);
         let mut warnings = timeline.warnings(duration);
+        if timeline.composition.output_format.facts().holds != Holds::Sound {
+            warnings.extend(hidden);
+        }
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
         warnings.extend(timeline.utterance_warnings(speech));
@@ -227,6 +237,29 @@ impl Timeline {
         }
         warnings.extend(timeline.clamped_thumbnail());
         Ok((timeline, warnings))
+    }
+
+    /// Checks the `warnings` of a render, which a preview only lists.
+    ///
+    /// # Errors
+    /// The first one that fails a render, if it concerns a frame of the output.
+    pub fn check_warnings(&self, warnings: &[Warning]) -> Result<(), ResolveError> {
+        /// The times of a warning are rounded to this many seconds.
+        const ROUNDING: f64 = 0.001;
+        let window = self.window();
+        let is_shown = |warning: &&Warning| {
+            warning.from.zip(warning.to).is_none_or(|(from, to)| {
+                from + ROUNDING < window.end.as_f64() && window.start.as_f64() + ROUNDING < to
+            })
+        };
+        let mut failures = warnings.iter().filter(|one| one.violation().is_some());
+        failures.find(is_shown).map_or(Ok(()), |warning| {
+            Err(ResolveError {
+                code: warning.code.clone(),
+                message: warning.message.clone(),
+                path: warning.path.clone(),
+            })
+        })
     }
 
     /// A timeline whose sources are what their elements take them for.
@@ -285,6 +318,8 @@ impl Timeline {
             exported_cues: Vec::new(),
             passages: Vec::new(),
             crossfades: Vec::new(),
+            covers: Vec::new(),
+            raised: BTreeMap::new(),
             groups: Groups::default(),
             outlines: Default::default(),
             spans: Default::default(),

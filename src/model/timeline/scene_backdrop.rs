@@ -84,7 +84,7 @@ mod tests {
             (block(shape), ""),
             (
                 scene(fading, &[card(json!({}))]),
-                "field_without_effect [0].[0] 0..60",
+                "redaction_uncovered [0].[0] 0..60",
             ),
         ] {
             let footage = media("video", json!({"duration": 2}));

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use super::Timeline;
 use super::layout::{self, Natural};
 use super::span::rounding_gap;
+use super::stack::Order;
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Element, ElementKind, RelativeDuration};
 
@@ -136,6 +137,10 @@ impl Timeline {
                 held.push(other);
             }
         }
+        let outer = super::covers::outer(self, clip).into_iter();
+        held.extend(
+            outer.filter(|other| !clip.is_mask() && ends_in_gap(other) && !has_left(other)),
+        );
         // A scene holds all that its last frame shows.
         let mut next = 0;
         while let Some(element) = held.get(next) {
@@ -187,11 +192,21 @@ impl Timeline {
     }
 
     /// The stacking order of a visual element within its list.
-    pub(super) fn order(&self, element: &Element) -> Option<(i32, Reverse<usize>)> {
-        Some((
-            element.visual()?.z_index,
-            Reverse(self.composition.depth(element.index)),
-        ))
+    pub(super) fn order(&self, element: &Element) -> Option<Order> {
+        match self.raised.get(&element.index) {
+            Some(lower) => self.order_above(element, self.composition.elements.get(*lower)?),
+            None => Some((
+                element.visual()?.z_index,
+                Reverse(self.composition.depth(element.index)),
+                None,
+            )),
+        }
+    }
+
+    /// The stacking order of a `filter` that is directly above its sibling `lower`.
+    pub(super) fn order_above(&self, filter: &Element, lower: &Element) -> Option<Order> {
+        let depth = |element: &Element| Reverse(self.composition.depth(element.index));
+        Some((lower.visual()?.z_index, depth(lower), Some(depth(filter))))
     }
 
     /// Whether `lower` is drawn before `upper`, outside transitions.

@@ -113,6 +113,16 @@ impl MediaInfo {
         Self::IMAGES.contains(&self.container.as_str())
     }
 
+    /// Whether its format has no alpha channel.
+    pub fn is_opaque(&self) -> bool {
+        const CODECS: [&str; 6] = ["h264", "h265", "av1", "mpeg2", "mpeg4", "mjpeg"];
+        if self.is_image() {
+            return matches!(self.container.as_str(), "jpeg" | "jpg");
+        }
+        let video = self.video.as_ref();
+        video.is_some_and(|video| video.plain || CODECS.contains(&video.codec.as_str()))
+    }
+
     /// Whether it is a picture file of one frame.
     pub fn is_still(&self) -> bool {
         self.is_image() && !self.moves()

@@ -11,10 +11,13 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Element, Fill, Fit, Rgba};
 use crate::scene::{Content, Evaluated, Graphic, Layer, Node, Scene};
 
+/// The stacking order within a list: `z_index`, then depth. A raised filter has those of the element that it is directly above,
+/// then its own depth.
+pub(super) type Order = (i32, Reverse<usize>, Option<Reverse<usize>>);
+
 /// A node with its elements and stacking order.
 pub(super) struct Placed {
-    /// Stacking order. At equal `z_index`, the earlier element is on top, so it is drawn later.
-    pub(super) order: (i32, Reverse<usize>),
+    pub(super) order: Order,
     /// The element of each of its layers.
     pub(super) elements: Vec<Option<usize>>,
     pub(super) node: Node,
@@ -24,7 +27,7 @@ impl Placed {
     /// The lowest layer.
     pub(super) fn of(layer: Layer, element: Option<usize>) -> Self {
         Self {
-            order: (i32::MIN, Reverse(usize::MAX)),
+            order: (i32::MIN, Reverse(usize::MAX), None),
             elements: vec![element],
             node: Node::Layer(layer),
         }
@@ -106,29 +109,20 @@ impl Timeline {
         let passages: Vec<_> = self.passages_at(frame).collect();
         let mut stack = Vec::new();
         for element in super::span_index::children_at(self, parent, at) {
-            let Some((visual, at)) = element
-                .visual()
+            let Some((order, at)) = self
+                .order(element)
                 .filter(|_| !element.is_mask() && !self.is_scrolled_out(element, at, view))
-                .and_then(|visual| Some((visual, self.drawn_at(element, at)?)))
+                .and_then(|order| Some((order, self.drawn_at(element, at)?)))
             else {
                 continue;
             };
             if !passages
                 .iter()
                 .any(|passage| passage.touches(element.index))
+                && !super::covers::is_carried(self, element, frame, view)
             {
-                let order = (
-                    visual.z_index,
-                    Reverse(self.composition.depth(element.index)),
-                );
-                if visual.mask.is_some() {
-                    stack.extend(super::masks::placed(self, element, frame, at, view));
-                    continue;
-                }
-                let parts = self.parts(element, (frame, at), view);
-                let backdrop = super::scene_backdrop::below(self, element, &parts, at, view);
-                let parts = backdrop.into_iter().chain(parts);
-                stack.extend(parts.map(|placed| Placed { order, ..placed }));
+                let nodes = self.nodes_of(element, frame, at, view).into_iter();
+                stack.extend(nodes.map(|placed| Placed { order, ..placed }));
             }
         }
         let own = passages
@@ -139,7 +133,24 @@ impl Timeline {
         stack
     }
 
-    /// The nodes of an element that has no mask and is in no transition.
+    /// The nodes of an element that is no side of a transition.
+    pub(super) fn nodes_of(
+        &self,
+        element: &Element,
+        frame: FrameIndex,
+        at: MediaTime,
+        view: View,
+    ) -> Vec<Placed> {
+        if element.visual().is_some_and(|visual| visual.mask.is_some()) {
+            return Vec::from_iter(super::masks::placed(self, element, frame, at, view));
+        }
+        let mut parts = self.parts(element, (frame, at), view);
+        let backdrop = super::scene_backdrop::below(self, element, &parts, at, view);
+        parts.splice(..0, backdrop);
+        parts
+    }
+
+    /// The same without a mask, and without the backdrop filter of a scene.
     fn parts(
         &self,
         element: &Element,

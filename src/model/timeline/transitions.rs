@@ -1,18 +1,17 @@
 //! Which frames the changes from one element to the next take, and what they show.
 
-use std::cmp::Reverse;
-
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
 use shaders::clock::Clock;
 
 use super::Timeline;
-use super::drawn::drawn;
+use super::covers;
+use super::drawn::{both, drawn};
 use super::layout;
 use super::looks;
 use super::nesting::View;
-use super::stack::Placed;
+use super::stack::{Order, Placed};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Transition, Warning, WarningCode};
 use crate::scene::{Change, Layer, Node, Rect};
@@ -65,27 +64,32 @@ impl Timeline {
         self.passages.iter().filter(is_there)
     }
 
-    /// When an element is drawn: from its `time` to its end, and while it comes or leaves in a change.
+    /// When an element is drawn: from its `time` to its end, and while it comes or leaves in a change, or goes
+    /// through one as a cover.
     pub(super) fn drawn_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
         let rate = self.composition.frame_rate;
         let at = |frame| MediaTime::of_frame(FrameIndex(frame), rate);
+        let widened = |(from, to): (MediaTime, MediaTime), frames: FrameRange| {
+            (from.min(at(frames.start)), to.max(at(frames.end)))
+        };
         let passages = self.passages.iter();
         let own = passages.filter(|passage| passage.touches(element.index));
-        let (from, to) = own.fold(self.frame_span(element)?, |(from, to), passage| {
-            let FrameRange { start, end } = passage.frames;
-            (from.min(at(start)), to.max(at(end)))
-        });
+        let (from, to) = own
+            .map(|passage| passage.frames)
+            .fold(self.frame_span(element)?, widened);
+        let covers = self.covers.iter();
+        let carried = covers.filter(|cover| cover.element == element.index);
+        let carried = carried.map(|cover| cover.frames);
         let Some(scene) = self.composition.parent(element) else {
-            return Some((from, to));
+            return Some(carried.fold((from, to), widened));
         };
         // The scene cuts it off, and its transitions hold the edge frames.
         let ((start, end), (first, last)) = (self.frame_span(scene)?, self.drawn_span(scene)?);
-        (from < end).then(|| {
-            (
-                if from <= start { first } else { from },
-                if to >= end { last } else { to.min(last) },
-            )
-        })
+        let in_scene = (
+            if from <= start { first } else { from },
+            if to >= end { last } else { to.min(last) },
+        );
+        (from < end).then(|| carried.fold(in_scene, widened))
     }
 
     /// The scene whose elements a passage joins.
@@ -100,12 +104,13 @@ impl Timeline {
     }
 
     /// The stacking order of a transition within its list.
-    pub(super) fn order_of(&self, passage: &Passage) -> Option<(i32, Reverse<usize>)> {
+    pub(super) fn order_of(&self, passage: &Passage) -> Option<Order> {
         let order = |index: usize| self.order(self.composition.elements.get(index)?);
-        let (z_index, depth) = order(passage.from)?.max(order(passage.to)?);
+        let (z_index, depth, _) = order(passage.from)?.max(order(passage.to)?);
         Some((
             self.transition_of(passage)?.z_index.unwrap_or(z_index),
             depth,
+            None,
         ))
     }
 
@@ -135,14 +140,18 @@ impl Timeline {
         let (from, to) = (element(passage.from)?, element(passage.to)?);
         let order = self.order_of(passage)?;
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
+        let part = view.of_rect(self.part_of(passage, from, to, at)?);
         let layer = |element| {
             let mut view = view;
             view.footage_time = self
                 .footage_time(element, frame, asked.handles)
                 .or(view.footage_time);
-            let layer = self.layer(element, at, view)?;
-            let blend = Blend::NONE;
-            Some(Box::new(Layer { blend, ..layer }))
+            let draw = |view| {
+                let layer = self.layer(element, at, view)?;
+                let blend = Blend::NONE;
+                Some(Layer { blend, ..layer })
+            };
+            covers::with_covers(self, element, frame, part, view, draw).map(Box::new)
         };
         let seconds =
             |frames: u64| MediaTime::of_frame(FrameIndex(frames), self.composition.frame_rate);
@@ -154,7 +163,7 @@ impl Timeline {
                 seed: looks::seed(from, looks::identity(to), asked.kind.name),
             },
             duration: seconds(passage.frames.count()).as_f64(),
-            part: view.of_rect(self.part_of(from, to, at)?),
+            part,
             from: layer(from),
             to: layer(to),
             blend: common_blend(from, to).unwrap_or(Blend::NONE),
@@ -169,9 +178,15 @@ impl Timeline {
         })
     }
 
-    /// The part of the canvas that both elements cover at rest; all of it, if that is nearly all, or if nothing of them is
-    /// on it then.
-    fn part_of(&self, from: &Element, to: &Element, at: MediaTime) -> Option<Rect> {
+    /// The part of the canvas that both elements and their covers take at rest; all of it, if that is nearly all, or if
+    /// nothing of them is on it then.
+    fn part_of(
+        &self,
+        passage: &Passage,
+        from: &Element,
+        to: &Element,
+        at: MediaTime,
+    ) -> Option<Rect> {
         let canvas = self.canvas_at(from, Some(at));
         let mut whole = [0.0, 0.0, canvas.0, canvas.1];
         if let Some(parent) = self.composition.parent(from) {
@@ -195,7 +210,10 @@ impl Timeline {
             let drawn = drawn(element, text, visual, placement.size, decoration.as_ref());
             Some(placement.bounds(canvas, self.with_overflow(element, at, drawn)))
         };
-        let (a, b) = (bounds(from)?, bounds(to)?);
+        let covers = covers::of_passage(self, passage);
+        let resting = covers.filter(|cover| !self.composition.overrides(cover));
+        let a = resting.filter_map(&bounds).fold(bounds(from)?, both);
+        let b = bounds(to)?;
         let (x, y) = (a[0].min(b[0]).max(left), a[1].min(b[1]).max(top));
         let part = Rect {
             x,
@@ -458,7 +476,8 @@ impl Timeline {
         let seen = seen.filter_map(|element| Some((element.visual()?.z_index, element)));
         let lowest = seen.clone().map(|(z_index, _)| z_index).min();
         let lowest = seen.filter(|(z_index, _)| Some(*z_index) == lowest);
-        let mut row: Vec<&Element> = lowest.map(|(_, element)| element).collect();
+        let shots = Vec::from_iter(lowest.map(|(_, element)| element));
+        let mut row = covers::without_covers(self, &shots);
         row.sort_by_key(|element| (element.common().time, element.index));
         self.sequence(row)
     }

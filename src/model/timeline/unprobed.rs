@@ -9,8 +9,9 @@ use super::{TextMeasure, Timeline, text_fit};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Validated,
-    Warning,
+    Violation, Warning,
 };
+use crate::output::Holds;
 
 /// Bytes of text that are shaped. Further text is checked by the render.
 const SHAPING_BUDGET: usize = 4096;
@@ -28,6 +29,12 @@ impl Validated {
                 .extend(layout_warnings(&self.composition, measure));
         }
         self
+    }
+
+    /// The violations among those warnings: a render is rejected for them, while a preview still draws.
+    pub fn violations(&self) -> Vec<Violation> {
+        let warnings = self.warnings.iter();
+        warnings.filter_map(Warning::violation).collect()
     }
 }
 
@@ -118,7 +125,16 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     let placeholders = Placeholder::for_all(&assumed);
     let sources = placeholders
         .iter()
-        .filter_map(|one| one.stand_in(&mut assumed))
+        .filter_map(|one| {
+            let mut source = one.stand_in(&mut assumed)?;
+            if one.elements.iter().any(|index| known[*index].opaque) {
+                if source.info.is_image() {
+                    "jpeg".clone_into(&mut source.info.container);
+                }
+                source.info.video.as_mut()?.plain = true;
+            }
+            Some(source)
+        })
         .collect();
     let limits = Limits {
         duration: MediaTime::new(i64::MAX.into(), 1),
@@ -126,10 +142,17 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         ..Limits::default()
     };
     let resolved = Timeline::resolve(assumed, sources, measure, &limits);
+    // The render judges what depends on its sources, or on the frames that it leaves out.
+    let is_certain = is_timed
+        && visible().all(|element| known[element.index].bounds && !element.has_hold())
+        && composition.window.is_none()
+        && composition.output_format.facts().holds != Holds::Still;
     let mut warnings = resolved
-        .map(|(mut timeline, _)| {
+        .map(|(mut timeline, mut warnings)| {
             timeline.index_spans();
-            timeline.slips(&known, BUDGET)
+            warnings.retain(|warning| is_certain && warning.violation().is_some());
+            warnings.extend(timeline.slips(&known, BUDGET));
+            warnings
         })
         .unwrap_or_default();
     let reported: BTreeSet<String> = visible().flat_map(late_tracks).collect();

@@ -13,7 +13,7 @@ use super::drawn::{
     self, Edges, both, clipped, content_edges, grown, intersection, upright_bounds,
 };
 use super::slips::Known;
-use super::{Timeline, contrast, layout};
+use super::{Timeline, contrast, hidden_filters, layout};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Element, ElementKind, Fill, Length, Size, StackDirection, Warning, WarningCode,
@@ -105,6 +105,17 @@ impl Timeline {
                                 self.frame_of(element)
                             ),
                         )
+                    }
+                    Some(Fate::Hidden(cover))
+                        if known.time && hidden_filters::is_behind_png(self, element, cover) =>
+                    {
+                        let footage = &self.composition.elements[cover];
+                        return hidden_filters::failure(
+                            self,
+                            element,
+                            footage,
+                            self.span(element)?,
+                        );
                     }
                     Some(Fate::Hidden(cover)) if known.time => (
                         WarningCode::ElementHidden,

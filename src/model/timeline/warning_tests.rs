@@ -8,7 +8,7 @@ use super::{MediaInfo, Notice, Timeline, subtitles};
 use crate::composition::{Json, Limits, SourceKind, Warning, WarningCode, validate};
 
 /// Videos and audio last 20 s.
-fn resolved(body: &Value) -> (Timeline, Vec<Warning>) {
+pub(super) fn resolved(body: &Value) -> (Timeline, Vec<Warning>) {
     let (composition, accepted) = validate(&Json::new(body.clone()), &Limits::default()).unwrap();
     let sources = composition
         .source_urls()
@@ -114,58 +114,6 @@ fn mask(time: f64, duration: f64) -> Value {
 }
 
 #[test]
-fn a_transition_that_uncovers_a_redaction_is_reported_with_its_frames() {
-    let glass = with(
-        mask(0.0, 4.0),
-        json!({"backdrop_pixelate": 0, "backdrop_blur": 9}),
-    );
-    for (kind, masks, expected) in [
-        (
-            "fade",
-            vec![mask(0.0, 2.0)],
-            "backdrop_uncovered [0] 60..75",
-        ),
-        (
-            "fade",
-            vec![mask(2.0, 2.0)],
-            "backdrop_uncovered [0] 45..60",
-        ),
-        (
-            "push_left",
-            vec![mask(0.0, 2.0)],
-            "backdrop_uncovered [0] 45..75",
-        ),
-        (
-            "swirl",
-            vec![mask(0.0, 4.0)],
-            "backdrop_uncovered [0] 45..75",
-        ),
-        ("fade", vec![mask(0.0, 2.5)], ""),
-        ("heart", vec![mask(0.0, 2.0), mask(2.0, 2.0)], ""),
-        ("push_left", vec![mask(0.0, 1.0)], ""),
-        ("push_left", vec![glass], ""),
-    ] {
-        let in_scene = scene(json!({}), &[shot(0.0)]);
-        for shots in [[shot(0.0), shot(2.0)], [in_scene.clone(), in_scene]] {
-            check(&joined(kind, &[&masks[..], &shots].concat()), expected);
-        }
-    }
-    let mut raised = joined("fade", &[mask(0.0, 4.0), shot(0.0), shot(2.0)]);
-    raised["transitions"][0]["z_index"] = 2.into();
-    check(&raised, "backdrop_uncovered [0] 45..75");
-    let held = scene(
-        json!({"duration": 2.2}),
-        &[media("video", json!({"out_point": 2}))],
-    );
-    check(
-        &json!({"elements": [mask(0.0, 2.0), held]}),
-        "backdrop_uncovered [0] 60..66",
-    );
-    let together = scene(json!({}), &[mask(0.0, 2.0), shot(0.0)]);
-    check(&joined("push_left", &[together.clone(), together]), "");
-}
-
-#[test]
 fn a_scene_that_isolates_a_filter_or_a_blend_mode_from_footage_is_reported() {
     let tinted = json!({"background_color": "#00000040"});
     let blended = with(logo(), json!({"blend_mode": "screen", "duration": 2}));
@@ -173,17 +121,17 @@ fn a_scene_that_isolates_a_filter_or_a_blend_mode_from_footage_is_reported() {
         (
             tinted.clone(),
             vec![mask(0.0, 2.0)],
-            "field_without_effect [0].[0] 45..75",
+            "redaction_uncovered [0].[0] 45..75",
         ),
         (
             json!({}),
             vec![mask(0.0, 2.0), with(logo(), json!({"x": 50}))],
-            "field_without_effect [0].[0] 45..75",
+            "redaction_uncovered [0].[0] 45..75",
         ),
         (
             with(tinted.clone(), json!({"opacity": 90})),
             vec![mask(0.0, 2.0)],
-            "field_without_effect [0].[0] 0..75",
+            "redaction_uncovered [0].[0] 0..75",
         ),
         (
             json!({}),

@@ -50,7 +50,7 @@ const LOOPS: [&str; 15] = [
 ];
 
 /// Failure codes come from workers, so any other is counted as `other`.
-const FAILURE_CODES: [&str; 13] = [
+const FAILURE_CODES: [&str; 15] = [
     "source_not_found",
     "source_forbidden",
     "source_unreachable",
@@ -59,6 +59,8 @@ const FAILURE_CODES: [&str; 13] = [
     "import_unsupported",
     "font_unavailable",
     "speech_provider_failed",
+    "filter_hidden",
+    "redaction_uncovered",
     "limit_exceeded",
     "quota_exceeded",
     "storage_unavailable",

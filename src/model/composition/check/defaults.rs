@@ -97,6 +97,11 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             ElementKind::Shape(shape) => of_shape(shape, fields),
             _ => {}
         }
+        if element.has_backdrop()
+            && let Some(visual) = element.visual_mut()
+        {
+            visual.has_z_index = !fields["z_index"].is_null();
+        }
         // Nothing in an invisible scene is probed, so its times could not be resolved.
         if is_hidden {
             let common = element.common_mut();

@@ -353,6 +353,11 @@ impl Element {
         matches!(&self.kind, ElementKind::Text(text) if text.style.text.as_deref() == Some("") && text.style.word_animation.is_none())
     }
 
+    /// Whether it is a video or an image.
+    pub(crate) fn is_footage(&self) -> bool {
+        matches!(self.kind, ElementKind::Video(_) | ElementKind::Image(_))
+    }
+
     pub(crate) fn has_backdrop(&self) -> bool {
         match &self.kind {
             ElementKind::Shape(shape) => shape.has_backdrop(),

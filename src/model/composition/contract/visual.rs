@@ -93,6 +93,8 @@ object! {
         motion_blur: bool, optional = IsBlurred;
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
         is_centered: bool, implied = Computed(Some(false));
+        /// Whether it is a backdrop filter whose `z_index` the request states.
+        has_z_index: bool, implied = Computed(Some(false));
         /// Masks the element to a shape in the largest centred square of its box. Border and shadow follow the mask.
         mask_shape: MaskShape, optional = Choice::<MaskShape>::NEW;
         /// `id` of a visual element in the same list that masks this one, and is not drawn itself.

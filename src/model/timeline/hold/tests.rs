@@ -140,7 +140,7 @@ fn only_what_covers_the_last_frame_stays_with_it() {
         (json!({"duration": {"until": "clip"}}), true),
         (json!({"duration": 0.9}), false),
         (json!({"time": 1}), false),
-        (json!({"z_index": -1}), false),
+        (json!({"z_index": -1, "x": 440}), false),
         (json!({"x": 50}), false),
         (
             json!({"motion": [{"type": "fade", "reversed": true}]}),
@@ -220,13 +220,6 @@ fn a_video_that_stays_is_frozen_silent_and_fetched_by_previews() {
         let (request, _) = validate(&Json::new(body), &Limits::default()).unwrap();
         assert!(placeholders(&request, &[MediaTime::new(8, 1)], |_| Some(20.0)).is_empty());
     }
-}
-
-#[test]
-fn a_filter_outside_the_scene_of_a_held_frame_is_reported() {
-    let filter = block(json!({"duration": 1, "backdrop_pixelate": 20}));
-    let body = json!({"elements": [filter, scene(json!({"duration": 3}), &[held(json!({}))])]});
-    check(&body, "backdrop_uncovered [0] 30..90");
 }
 
 #[test]
