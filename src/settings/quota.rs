@@ -6,7 +6,7 @@ use bytesize::ByteSize;
 use serde::{Deserialize, Serialize};
 
 /// What workspaces may have rendered and may keep.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Quota {
     /// Minutes of video that any workspace may have in thirty days, finished or under way; 0: no
@@ -20,6 +20,18 @@ pub struct Quota {
     pub strict: bool,
     /// Those of particular workspaces, by name.
     pub workspaces: BTreeMap<String, WorkspaceQuota>,
+}
+
+impl Default for Quota {
+    fn default() -> Self {
+        Self {
+            render_minutes: 0,
+            bytes: ByteSize(0),
+            provider_characters: 0,
+            strict: true,
+            workspaces: BTreeMap::new(),
+        }
+    }
 }
 
 /// What one workspace may have rendered and may keep. Unset: what any may.

@@ -24,7 +24,7 @@ pub struct SharedSettings {
     segment_pixels: u64,
     quota: SharedQuota,
     artifacts: Duration,
-    /// Left out at its defaults, so older builds can join exactly while there is nothing that they would fail to enforce.
+    /// Left out while it is empty, so older builds can join exactly while there is nothing that they would fail to enforce.
     #[serde(
         default,
         skip_serializing_if = "is_default",
@@ -343,7 +343,6 @@ mod tests {
         coordinator.render.segment_frames = 12;
         coordinator.render.slots = 9;
         coordinator.quota.render_minutes = 5;
-        coordinator.quota.strict = true;
         let films = coordinator.quota.workspaces.entry("films".into());
         films.or_default().provider_characters = Some(9);
         coordinator.retention.artifacts = Duration::from_secs(60);
@@ -358,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn older_builds_read_the_shared_settings_unless_a_destination_has_rules() {
+    fn older_builds_read_the_shared_settings_unless_they_would_ignore_a_rule() {
         type OlderQuota = (u64, ByteSize, u64, BTreeMap<String, ()>);
         type Older = (
             Limits,
@@ -368,8 +367,10 @@ mod tests {
             OlderQuota,
             Duration,
         );
-        for prefix in ["", "{workspace}/"] {
+        for (prefix, is_strict) in [("", false), ("{workspace}/", false), ("", true)] {
             let (mut coordinator, mut node) = (Settings::default(), Settings::default());
+            coordinator.quota.strict = is_strict;
+            node.quota.strict = !is_strict;
             let films = DestinationSettings {
                 prefix: prefix.into(),
                 ..DestinationSettings::default()
@@ -378,10 +379,11 @@ mod tests {
             let bytes = cluster::codec::encode(&coordinator.shared()).unwrap();
             assert_eq!(
                 cluster::codec::decode::<Older>(&bytes).is_ok(),
-                prefix.is_empty()
+                prefix.is_empty() && !is_strict
             );
             node.adopt(cluster::codec::decode(&bytes).unwrap());
             assert_eq!(node.destinations, coordinator.destinations);
+            assert_eq!(node.quota.strict, is_strict);
         }
     }
 }

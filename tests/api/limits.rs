@@ -171,7 +171,10 @@ async fn of_many_at_once_no_more_are_admitted_than_the_queue_takes() {
 
 #[tokio::test]
 async fn a_quota_counts_what_was_admitted_and_nothing_that_was_refused() {
-    let world = World::with(|config| config.quota.render_minutes = 1);
+    let world = World::with(|config| {
+        config.quota.render_minutes = 1;
+        config.quota.strict = false;
+    });
     // Of no account: refused ones, and a fault of the store.
     for _ in 0..10 {
         let answer = world

@@ -56,6 +56,15 @@ async fn rows_of(world: &World, batch: &str, total: usize) -> Vec<JobId> {
 }
 
 #[tokio::test]
+async fn by_default_no_request_crosses_a_quota() {
+    let world = World::with(|config| config.quota.provider_characters = 100);
+    let response = world.post("/v1/renders", &narrated(4000)).await;
+    assert_has(&response, 402, "needs 4000 provider characters, and 100 of");
+    let unlimited = World::new().post("/v1/renders", &narrated(4000)).await;
+    assert_has(&unlimited, 202, "queued");
+}
+
+#[tokio::test]
 async fn only_a_strict_quota_rejects_the_request_that_crosses_it() {
     for (is_strict, characters, status, text) in [
         (false, 71, 202, "queued"),

@@ -84,12 +84,10 @@ async fn overrides_are_merged_and_take_precedence_over_the_settings() {
     }
     patch(&world, &json!({"overrides": {"render_minutes": 1}})).await;
     let batch = json!({"render_request": long, "rows": [{}]});
-    let other = world.beside(|_| {});
-    assert_has(
-        &other.post("/v1/batches", &batch).await,
-        402,
-        "the batch needs",
-    );
+    for (is_strict, text) in [(false, "the batch needs"), (true, "needs 60 seconds")] {
+        let other = world.beside(|config| config.quota.strict = is_strict);
+        assert_has(&other.post("/v1/batches", &batch).await, 402, text);
+    }
 }
 
 #[tokio::test]

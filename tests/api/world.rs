@@ -139,7 +139,10 @@ impl World {
                 composition: Limits::default(),
             },
             redis: None,
-            quota: Quota::default(),
+            quota: Quota {
+                strict: framelane::settings::Settings::default().quota.strict,
+                ..Quota::default()
+            },
             version: "0.0.0-test".to_owned(),
             fonts: vec!["Inter".to_owned()],
             data_dir: None,

@@ -46,6 +46,12 @@ impl State {
         overrides.copied().unwrap_or_default()
     }
 
+    /// Whether an override limits the minutes of any workspace.
+    pub fn has_minutes_override(&self) -> bool {
+        let mut overrides = self.tenants.overrides.values();
+        overrides.any(|own| own.render_minutes > Some(0))
+    }
+
     /// The workspaces that have a key, a record, usage, a status or an override.
     pub fn workspace_names(&self) -> BTreeSet<&str> {
         let mut names = self.workspaces_with_data();

@@ -21,7 +21,8 @@ const RETRY: Duration = Duration::from_secs(1);
 /// The durations of the plans that have passed, in milliseconds.
 type Approved = BTreeMap<JobId, u64>;
 
-/// Checks new plans whenever this process leads. Returns only if the quota is not strict.
+/// Checks new plans whenever this process leads and a workspace has a quota of minutes. Returns only if the quota is
+/// not strict.
 pub(crate) async fn check_plans(edge: &Edge) {
     let coordinator = &edge.parts.coordinator;
     let mut applied = coordinator.applied();
@@ -32,7 +33,7 @@ pub(crate) async fn check_plans(edge: &Edge) {
             *coordinator.leadership().borrow(),
             Leadership::Leader { .. }
         );
-        if !leads {
+        if !leads || !edge.limits_minutes() {
             approved = None;
         } else if !check_round(
             edge,

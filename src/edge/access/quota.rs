@@ -50,6 +50,7 @@ pub(crate) struct EffectiveQuota {
     pub(crate) render_minutes: Option<u64>,
     pub(crate) bytes: Option<u64>,
     pub(crate) provider_characters: Option<u64>,
+    /// Whether the minutes or characters are limited, and strictly.
     pub(crate) strict: bool,
 }
 
@@ -60,15 +61,26 @@ impl Shared {
         let overrides = self.state().quota_overrides(workspace);
         let limit =
             |own: Option<u64>, setting: Option<u64>| own.or(setting).filter(|limit| *limit > 0);
+        let render_minutes = limit(overrides.render_minutes, settings.minutes_of(workspace));
+        let provider_characters = limit(
+            overrides.provider_characters,
+            settings.characters_of(workspace),
+        );
         EffectiveQuota {
-            render_minutes: limit(overrides.render_minutes, settings.minutes_of(workspace)),
+            render_minutes,
             bytes: limit(overrides.bytes, settings.bytes_of(workspace)),
-            provider_characters: limit(
-                overrides.provider_characters,
-                settings.characters_of(workspace),
-            ),
-            strict: settings.strict,
+            provider_characters,
+            strict: settings.strict && (render_minutes.is_some() || provider_characters.is_some()),
         }
+    }
+
+    /// Whether the minutes of any workspace may be limited.
+    pub(super) fn limits_minutes(&self) -> bool {
+        let settings = &self.config().quota;
+        let mut workspaces = settings.workspaces.values();
+        settings.render_minutes > 0
+            || workspaces.any(|own| own.render_minutes > Some(0))
+            || self.state().has_minutes_override()
     }
 }
 

@@ -159,7 +159,7 @@ async fn admit_row(edge: &Edge, batch: &RenderBatch) -> Result<(), ApiError> {
 
 /// The index of a row whose plan has exceeded a strict quota. Later rows would pay for their speech only to fail too.
 fn row_over_quota(edge: &Edge, batch: &RenderBatch) -> Option<u32> {
-    if !edge.config().quota.strict {
+    if !edge.quota_of(&batch.new.workspace).strict {
         return None;
     }
     let state = edge.state();
