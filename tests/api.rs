@@ -28,6 +28,7 @@ mod links;
 mod listing;
 mod log;
 mod memory_store;
+mod open_access;
 mod openapi;
 mod outage;
 mod projects;

@@ -1,7 +1,6 @@
 //! API keys without a server: made, listed and revoked on a data directory that no server uses.
 //! So the first key can be there before anything listens.
 
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use actors::ports::Coordinator as Port;
@@ -51,7 +50,7 @@ impl KeyStore {
             "this data directory is empty and configured to join a cluster (cluster.peers): \
              start the servers first"
         );
-        let data_dir = made(&settings.data_dir)?;
+        let data_dir = settings.create_data_dir()?;
         let coordinator = open_alone(settings, &data_dir).await?;
         let store = Self { coordinator };
         if let Err(error) = wait_for_cluster(&store.coordinator).await {
@@ -178,10 +177,4 @@ pub async fn create_in_cluster(
     let command = Command::CreateKey(drawn.kept);
     check_created(propose_through(&link, &address, &command).await?)?;
     Ok(Some(drawn.text))
-}
-
-fn made(data_dir: &Path) -> anyhow::Result<PathBuf> {
-    std::fs::create_dir_all(data_dir)
-        .and_then(|()| data_dir.canonicalize())
-        .with_context(|| format!("failed to create data directory `{}`", data_dir.display()))
 }

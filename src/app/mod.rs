@@ -89,7 +89,7 @@ impl App {
         program: PathBuf,
         on_bound: fn(),
     ) -> anyhow::Result<Self> {
-        let data_dir = open_data_dir(&settings)?;
+        let data_dir = settings.create_data_dir()?;
         crate::roles::edge::raise_file_limit();
         // Bound first: a port that is taken must not cost a Raft election.
         let listeners = Listeners::bind(&settings).await?;
@@ -282,7 +282,7 @@ impl App {
             background.push(tokio::spawn(acts));
             servers = listeners.serve(&settings, &edge, &stopped);
             if log.state().keys.is_empty() {
-                crate::roles::edge::warn_of_no_key(&settings, addresses);
+                crate::roles::edge::warn_of_no_key(&settings, addresses, &log.state());
             }
         }
         let mut app = Self {
@@ -456,22 +456,13 @@ impl App {
     }
 }
 
-/// Makes the data directory if it is not there, and returns its full path.
-fn open_data_dir(settings: &Settings) -> anyhow::Result<PathBuf> {
-    let data_dir = &settings.data_dir;
-    std::fs::create_dir_all(data_dir)
-        .with_context(|| format!("failed to create data directory `{}`", data_dir.display()))?;
-    Ok(data_dir.canonicalize()?)
-}
-
 /// Has links signed with a fresh key from the next start on, and gives the key's id. Links of
 /// the keys before it stay good unless these are to be forgotten.
 ///
 /// # Errors
 /// When the data directory cannot be written, or its keys cannot be read.
 pub fn rotate_signing_key(settings: &Settings, forget: bool) -> anyhow::Result<String> {
-    std::fs::create_dir_all(&settings.data_dir)
-        .with_context(|| format!("failed to create `{}`", settings.data_dir.display()))?;
+    settings.create_data_dir()?;
     ensure!(
         settings.cluster.secret.is_empty(),
         "URLs are signed with cluster.secret: to rotate it, set a new value and add the old one \

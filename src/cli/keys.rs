@@ -42,7 +42,7 @@ enum What {
         /// What the key may do.
         #[arg(long, value_enum, default_value_t = Scope::Full)]
         scope: Scope,
-        /// Lifetime, such as `12h` or `90days`. Default: the key does not expire.
+        /// Lifetime, such as `12h` or `90days`. Default: none. An admin key never outlives the one that creates it.
         #[arg(long = "expires-in", value_name = "DURATION", value_parser = expiry)]
         expires_at: Option<LogTime>,
         #[command(flatten)]
@@ -184,28 +184,33 @@ async fn create(
         Some(workspace) => errln!("{}: API key for workspace {workspace}", text("id")),
         None => errln!("{}: admin key", text("id")),
     }
-    if is_restricted {
+    if is_restricted || made["expires_at"].is_string() {
         errln!("{}", restriction_columns(&made));
     }
     errln!("Save the key now: it is not shown again.");
     Ok(ExitCode::SUCCESS)
 }
 
-/// Adds the restrictions of `wanted` to the request, and returns the key only if the response confirms them.
+/// Adds the restrictions of `wanted` to the request, and returns the key only if the response confirms them. An admin
+/// key expires earlier if its creator does.
 async fn create_restricted(
     server: &AdminApi,
     mut body: Value,
     wanted: &Value,
 ) -> anyhow::Result<Value> {
-    let fields = ["scope", "expires_at"];
-    for field in fields {
+    for field in ["scope", "expires_at"] {
         body[field] = wanted[field].clone();
     }
     let created = server
         .ask(Method::POST, "/admin/v1/keys", Some(body))
         .await
         .context("failed to create a key with a scope or an expiry")?;
-    if fields.iter().all(|&field| created[field] == wanted[field]) {
+    // Times of one format sort as text.
+    let expires_in_time = wanted["expires_at"].as_str().is_none_or(|latest| {
+        let expiry = created["expires_at"].as_str();
+        expiry.is_some_and(|expiry| expiry <= latest)
+    });
+    if created["scope"] == wanted["scope"] && expires_in_time {
         return Ok(created);
     }
     let id = printable(&created["id"]);
@@ -296,9 +301,7 @@ async fn revoke(id: KeyId, place: &Place) -> anyhow::Result<ExitCode> {
             store.close().await;
             ensure!(revoked?, "API key not found.");
             if is_last {
-                errln!(
-                    "No API keys remain: a server on loopback will accept unauthenticated requests again."
-                );
+                errln!("No API keys remain: create one with `framelane keys create`.");
             }
         }
     }

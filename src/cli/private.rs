@@ -47,7 +47,7 @@ pub(super) fn with_server<T>(
     let mut settings = flags.load()?;
     settings.data_dir = private
         .data_dir
-        .unwrap_or_else(|| directory.path().to_owned());
+        .unwrap_or_else(|| directory.path().join("data"));
     settings.storage = Storage::default();
     let _handover = super::Handover::of(&settings);
     // It renders by itself, and takes no port that a server with the same settings has.

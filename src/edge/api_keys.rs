@@ -170,10 +170,10 @@ pub(super) async fn revoke(
     {
         return Err(ApiError::not_found("key"));
     }
-    // A server without keys can be open to anyone. Counting the remaining keys would race with other
-    // revocations, but no workspace can revoke an admin key.
+    // A server without keys can be open to anyone, or unable to start. Counting the remaining keys would
+    // race with other revocations, but no workspace can revoke an admin key.
     if edge.config().access.required != Some(true) && !state.keys.values().any(|key| key.is_admin) {
-        let message = "Cannot revoke the key: that could leave the server without authentication. \
+        let message = "Cannot revoke the key: that could leave the server without any key. \
             The operator must first create an admin key or set `auth.required = true`.";
         return Err(ApiError::new(Code::InvalidState, message));
     }

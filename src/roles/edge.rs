@@ -147,13 +147,13 @@ pub(crate) fn url(mut address: SocketAddr) -> String {
 }
 
 /// Logs who may use the API while there is no key.
-pub(crate) fn warn_of_no_key(settings: &Settings, addresses: Addresses) {
+pub(crate) fn warn_of_no_key(settings: &Settings, addresses: Addresses, state: &cluster::State) {
     let address = addresses.first();
     match settings.auth.required {
         Some(false) if !addresses.access(settings).is_on_loopback => tracing::warn!(
             "no API key exists and auth.required is false: anyone who can reach {address} can use the API"
         ),
-        Some(true) | None if !addresses.access(settings).is_open(false) => tracing::warn!(
+        Some(true) | None if !addresses.access(settings).is_open(state) => tracing::warn!(
             "no API key exists, and every request requires one: create it with `framelane keys create`"
         ),
         _ => tracing::warn!("no API key exists: anyone on this machine can use the API"),

@@ -11,12 +11,14 @@ mod heartbeat;
 mod hold;
 mod outages;
 pub(crate) mod presence;
+mod rollback;
 pub(crate) mod takeover;
 #[cfg(test)]
 mod tests;
 mod writer;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
@@ -68,6 +70,8 @@ struct Inner {
     presence: Option<Presence>,
     is_directory: bool,
     probe: Probe,
+    /// Whether the store was searched for a sign of a former API key.
+    has_recalled_key: AtomicBool,
     /// The last check for a deletion: its start by the boot clock, which runs while a machine is suspended, and its result.
     lease: Mutex<Option<(Duration, Result<(), String>)>>,
     /// Why the store is another cluster's.
@@ -128,6 +132,7 @@ impl Ownership {
             presence: log.cloned().map(Presence::new),
             is_directory: settings.bucket().is_none(),
             probe: Probe::default(),
+            has_recalled_key: AtomicBool::new(false),
             lease: Mutex::default(),
             lost: watch::Sender::new(None),
         }))
@@ -241,7 +246,8 @@ impl Ownership {
         Ok(())
     }
 
-    /// Waits at the start of a coordinator until the leader has marked the store, or marks it as the leader.
+    /// Waits at the start of a coordinator until the leader has marked the store, or marks it as the leader. A sole
+    /// coordinator that was rolled back also repeats its lost revocations and suspensions.
     ///
     /// # Errors
     /// Those of the store; that it is another cluster's, or not the leader's; that a copy of this server is running.
@@ -263,11 +269,18 @@ impl Ownership {
                 duplicate::ensure_only_copy(settings, store, &self.0.cluster).await?;
             }
             if !is_marked {
-                return self.mark(coordinator).await;
-            }
-            // Before new entries can hide that the state is older than the store.
-            if let Some(writer) = &self.0.writer {
+                self.mark(coordinator).await?;
+            } else if let Some(writer) = &self.0.writer {
+                // Before new entries can hide that the state is older than the store.
                 writer.check(store).await?;
+                if coordinator.is_alone()
+                    && let Some(lost) = writer.take_lost_log().await
+                {
+                    lost.repeat(coordinator, store).await?;
+                }
+            }
+            if coordinator.is_alone() {
+                self.recall_former_key(coordinator, store).await?;
             }
             return Ok(());
         }
@@ -276,6 +289,20 @@ impl Ownership {
              store on all of them",
             self.0.place
         )
+    }
+
+    /// Once in a process, as soon as the level allows it.
+    async fn recall_former_key(
+        &self,
+        coordinator: &Coordinator,
+        store: &dyn ObjectStore,
+    ) -> anyhow::Result<()> {
+        let is_done = &self.0.has_recalled_key;
+        if !is_done.load(Ordering::Relaxed) {
+            let has_checked = Box::pin(rollback::recall_former_key(coordinator, store)).await?;
+            is_done.store(has_checked, Ordering::Relaxed);
+        }
+        Ok(())
     }
 
     async fn mark(&self, coordinator: &Coordinator) -> anyhow::Result<()> {
@@ -346,7 +373,12 @@ impl Ownership {
         }
         let backup = in_time(read_number(store, &keys::last_backup())).await?;
         metrics::last_backup(backup.map(Duration::from_millis));
-        Ok(())
+        // Several coordinators reach the level only after their start.
+        in_time(async {
+            let recalled = self.recall_former_key(&leader.coordinator, store).await;
+            recalled.map_err(|error| StoreError::Io(std::io::Error::other(format!("{error:#}"))))
+        })
+        .await
     }
 }
 

@@ -1,6 +1,10 @@
 //! Where settings come from, and what is refused of them.
 
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
 
 use super::{Settings, is_workspace_name};
 use crate::media::{VideoDecoder, VideoEncoder};
@@ -214,6 +218,24 @@ impl Settings {
             }
         }
         Ok(())
+    }
+
+    /// Creates `data_dir` for its owner alone, unless it exists, and returns its canonical path.
+    pub(crate) fn create_data_dir(&self) -> anyhow::Result<PathBuf> {
+        let create = || {
+            // Without a trailing `.`, and absolute, so that it has the right parent.
+            let path = PathBuf::from_iter(std::path::absolute(&self.data_dir)?.components());
+            if let Some(parent) = path.parent() {
+                std::fs::create_dir_all(parent)?;
+            }
+            DirBuilder::new()
+                .recursive(true)
+                .mode(0o700)
+                .create(&path)?;
+            path.canonicalize()
+        };
+        let shown = self.data_dir.display();
+        create().with_context(|| format!("failed to create data directory `{shown}`"))
     }
 
     /// The directory that holds the objects, unless a bucket does.

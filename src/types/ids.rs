@@ -154,6 +154,9 @@ impl Level {
     /// The first level at which admitting a job renews the retention of its uploads and imports.
     pub const RENEWAL: Self = Self(23);
 
+    /// The first level at which the state records that an API key has existed.
+    pub const FORMER_KEYS: Self = Self(23);
+
     /// The level, if this build supports it.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use actors::ports::Coordinator as _;
 use axum::body::{Body, to_bytes};
+use cluster::command::Command;
 use framelane::edge::record_key_use;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
@@ -30,7 +31,7 @@ fn stated_scope(operation: &str) -> &'static str {
 }
 
 /// Creates a key through the admin API, and returns its secret.
-async fn create(world: &World, body: &Value) -> String {
+pub(super) async fn create(world: &World, body: &Value) -> String {
     let admin = world.key(None);
     let created = world
         .ask_with("POST", KEYS, Some(&admin), body)
@@ -152,6 +153,44 @@ async fn expiry_ends_a_key_its_children_and_its_streams() {
     assert_eq!(world.get("/v1/renders").await.status, 401);
     let admin = world.key(None);
     assert_has(&world.ask("GET", KEYS, Some(&admin)).await, 200, "child");
+}
+
+#[tokio::test]
+async fn an_admin_key_creates_no_admin_key_that_outlives_it() {
+    const EARLIER: &str = "2026-01-01T00:30:00.000Z";
+    const HOUR: &str = "2026-01-01T01:00:00.000Z";
+    const LATER: &str = "2027-01-01T00:00:00.000Z";
+    let world = World::new();
+    let key = create(&world, &json!({"admin": true, "expires_at": HOUR})).await;
+    for (is_admin, wanted, expected) in [
+        (true, None, Some(HOUR)),
+        (true, Some(LATER), Some(HOUR)),
+        (true, Some(EARLIER), Some(EARLIER)),
+        (false, None, None),
+        (false, Some(LATER), Some(LATER)),
+    ] {
+        let body = json!({"admin": is_admin, "expires_at": wanted});
+        let child = world.ask_with("POST", KEYS, Some(&key), &body).await.json();
+        assert_eq!(child["expires_at"], json!(expected), "{body}");
+        set_time(&world, 3600);
+        let path = if is_admin { KEYS } else { "/v1/renders" };
+        let response = world.ask("GET", path, child["key"].as_str()).await;
+        assert_eq!(response.status, if is_admin { 401 } else { 200 }, "{body}");
+        set_time(&world, 0);
+    }
+
+    // A revoked key has no expiry to pass on.
+    let state = world.coordinator.state();
+    let log = world.coordinator.clone();
+    let body = futures::stream::once(async move {
+        for key in state.keys.keys() {
+            log.apply(Command::RevokeKey { key: *key });
+        }
+        Ok::<_, std::io::Error>(r#"{"admin": true}"#)
+    });
+    let request = post(KEYS).header("authorization", format!("Bearer {key}"));
+    let response = world.send(request.body(Body::from_stream(body)).unwrap());
+    assert_eq!(response.await.status, 401);
 }
 
 #[tokio::test]

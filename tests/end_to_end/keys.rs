@@ -1,6 +1,7 @@
 //! API keys of the real binary: the first one closes a running server, and a server that
 //! others reach needs one before it starts.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
@@ -104,6 +105,76 @@ async fn the_first_key_closes_a_running_server_before_the_next_request() -> Resu
         status(&renders, Some(key)).await? == 401,
         "a revoked key opens it"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_server_stays_closed_after_its_only_key_is_revoked() -> Result<()> {
+    let _turn = shared_turn().await?;
+    let mut node = node().start().await?;
+    let base = node.api()?.edge().to_owned();
+    let create = ["keys", "create", "--admin", "--json", "--server", &base];
+    let hour = printed(&[&create[..], &["--expires-in", "1h"]].concat(), None).await?;
+    let hour: Value = serde_json::from_str(&hour)?;
+    let secret = hour["key"].as_str();
+    let longer = printed(&[&create[..], &["--expires-in", "2h"]].concat(), secret).await?;
+    let longer: Value = serde_json::from_str(&longer)?;
+    assert_eq!(longer["expires_at"], hour["expires_at"]);
+    for key in [&longer, &hour] {
+        let id = key["id"].as_str().context("no id")?;
+        printed(&["keys", "revoke", id, "--server", &base], secret).await?;
+    }
+    assert_eq!(status(&format!("{base}/v1/renders"), None).await?, 401);
+
+    node.stop(TIMEOUT).await?;
+    node.start_again().await?;
+    for path in ["/v1/renders", "/admin/v1/keys"] {
+        let response = node.api()?.get(path).await?;
+        assert_eq!(response.status, 401);
+        assert!(response.body.to_string().contains("framelane keys create"));
+    }
+    node.stop(TIMEOUT).await?;
+    let key = node.call(&["keys", "create"]).await?;
+    node.start_again().await?;
+    let renders = format!("{}/v1/renders", node.api()?.edge());
+    assert_eq!(status(&renders, Some(key.trim())).await?, 200);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_new_data_directory_is_its_owners_alone() -> Result<()> {
+    let turn = shared_turn().await?;
+    let mode = |path: &Path| anyhow::Ok(path.metadata()?.permissions().mode() & 0o777);
+    let existing = turn.bench.file("existing");
+    std::fs::create_dir(&existing)?;
+    let usual = mode(&existing)?;
+    let store = turn.bench.file("store");
+    let options = node().with("STORAGE__URL", &format!("file://{}", store.display()));
+    let server = options.start().await?;
+    assert_eq!(mode(&server.data_dir())?, 0o700);
+    assert_eq!(mode(&store)?, usual);
+
+    let backup = turn.bench.file("backup").display().to_string();
+    let commands = [
+        ["keys", "create"].as_slice(),
+        &["cluster", "backup", &backup, "--from-disk"],
+        &["cluster", "restore", &backup],
+        &["rotate-signing-key"],
+    ];
+    for (command, name) in commands.into_iter().zip(["a", "a", "b", "c"]) {
+        let parent = turn.bench.file(name);
+        let data = parent.join("data/.");
+        let data_dir = data.to_str().context("a path in UTF-8")?;
+        printed(&[command, &["--data-dir", data_dir]].concat(), None).await?;
+        assert_eq!(
+            (mode(&parent)?, mode(&data)?),
+            (usual, 0o700),
+            "{command:?}"
+        );
+    }
+    let data_dir = existing.to_str().context("a path in UTF-8")?;
+    printed(&["keys", "create", "--data-dir", data_dir], None).await?;
+    assert_eq!(mode(&existing)?, usual);
     Ok(())
 }
 

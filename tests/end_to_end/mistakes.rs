@@ -147,7 +147,11 @@ async fn a_forced_restore_of_an_old_backup_ends_the_running_cluster_and_loses_no
     send(keys.admin(), "DELETE", &path, None).await?;
     s3.end_outage();
     let acts = turn.bench.file("s3/media/framelane/acts-v1");
-    wait_until("the act is stored", async || Ok(!files(&acts).is_empty())).await?;
+    wait_until("the act is stored", async || {
+        let mut stored = files(&acts).into_iter();
+        Ok(stored.any(|act| act.to_string_lossy().contains(".revoke.")))
+    })
+    .await?;
 
     assert_fails(restore(&common, &[&monday]).await, "is still running");
     let home = restore(&common, &[&monday, "--force"]).await?;
@@ -351,6 +355,46 @@ async fn a_restore_repeats_what_was_taken_away_and_its_check_writes_nothing() ->
         send(&kept, "GET", &batch, None).await?["status"],
         "cancelled"
     );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rolled_back_server_rejects_what_was_revoked_from_its_first_request() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (_, options) = in_directory(&turn).await?;
+    let mut server = options.start().await?;
+    let keys = Keys::new(&server.api()?).await?;
+    let revoked = keys.client("revoked").await?;
+    let erased = keys.client("erased").await?;
+    let kept = keys.client("kept").await?;
+    let uploaded = upload(&kept, "kept").await?;
+    let key = key_id(keys.admin(), "revoked").await?;
+    server.stop(TIMEOUT).await?;
+    let raft = server.data_dir().join("raft");
+    let copy = turn.bench.file("raft");
+    let mut copying = std::process::Command::new("cp");
+    ensure!(copying.arg("-a").args([&raft, &copy]).status()?.success());
+
+    server.start_again().await?;
+    let admin = keys.admin().at(server.api()?);
+    send(&admin, "DELETE", &format!("/admin/v1/keys/{key}"), None).await?;
+    let path = "/admin/v1/workspaces/erased";
+    send(&admin, "PATCH", path, Some(json!({"status": "suspended"}))).await?;
+    send(&admin, "POST", &format!("{path}/erase"), None).await?;
+    server.stop(TIMEOUT).await?;
+    fs::remove_dir_all(&raft)?;
+    let mut moving = std::process::Command::new("mv");
+    ensure!(moving.args([&copy, &raft]).status()?.success());
+    age_markers(&turn.bench.file("objects"))?;
+
+    server.start_again().await?;
+    let upload = format!("/v1/uploads/{}", uploaded["id"].as_str().context("no ID")?);
+    for (client, expected) in [(&revoked, 401), (&erased, 403), (&kept, 200)] {
+        assert_eq!(status(client, &server, &upload).await?, expected);
+    }
+    let workspace = send(&admin.at(server.api()?), "GET", path, None).await?;
+    assert_eq!(workspace["status"], "suspended");
+    assert_eq!(workspace["keys"], 1);
     Ok(())
 }
 

@@ -21,6 +21,11 @@ struct Proxied {
 }
 
 impl Proxied {
+    /// A server that needs no key, also through the proxy.
+    async fn open(turn: &Turn, options: NodeOptions) -> Result<Self> {
+        Self::start(turn, options.with("AUTH__REQUIRED", &false)).await
+    }
+
     async fn start(turn: &Turn, options: NodeOptions) -> Result<Self> {
         let address = format!("127.0.0.1:{}", free_port().await?);
         let url = format!("http://{address}/video");
@@ -73,9 +78,18 @@ impl Proxied {
 }
 
 #[tokio::test]
-async fn clients_get_the_rejections_of_uploads_and_of_private_routes() -> Result<()> {
+async fn a_server_without_keys_is_not_open_through_the_proxy() -> Result<()> {
     let turn = shared_turn().await?;
     let proxied = Proxied::start(&turn, node()).await?;
+    assert_eq!(proxied.server.api()?.get("/v1/renders").await?.status, 200);
+    assert_eq!(proxied.api.get("/v1/renders").await?.status, 401);
+    Ok(())
+}
+
+#[tokio::test]
+async fn clients_get_the_rejections_of_uploads_and_of_private_routes() -> Result<()> {
+    let turn = shared_turn().await?;
+    let proxied = Proxied::open(&turn, node()).await?;
     let upload = proxied
         .create("/v1/uploads", json!({"content_type": "video/mp4"}))
         .await?;
@@ -101,7 +115,7 @@ async fn clients_get_the_rejections_of_uploads_and_of_private_routes() -> Result
 #[tokio::test]
 async fn a_broken_archive_fails_to_download() -> Result<()> {
     let turn = shared_turn().await?;
-    let proxied = Proxied::start(&turn, node()).await?;
+    let proxied = Proxied::open(&turn, node()).await?;
     let upload = proxied
         .create("/v1/uploads", json!({"content_type": "audio/mpeg"}))
         .await?;
@@ -144,7 +158,7 @@ async fn a_long_redirect_to_the_bucket_passes() -> Result<()> {
     let options = node()
         .in_bucket(&bucket, "films")
         .variable("AWS_SESSION_TOKEN", &"a+/".repeat(700));
-    let proxied = Proxied::start(&turn, options).await?;
+    let proxied = Proxied::open(&turn, options).await?;
     let text = json!({"type": "text", "text": "A", "duration": 1});
     let request = json!({"output_format": "png", "elements": [text]});
     let id = proxied.api.submit(&request).await?;

@@ -31,6 +31,8 @@ pub struct Act {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Kind {
+    /// The creation of the cluster's first key.
+    RequireKeys,
     RevokeKey(KeyId),
     Suspend(String),
     Resume(String),
@@ -75,12 +77,18 @@ impl Act {
         )
     }
 
+    /// Whether it shows that its cluster has had an API key.
+    pub fn proves_key(&self) -> bool {
+        matches!(self.kind, Kind::RequireKeys | Kind::RevokeKey(_))
+    }
+
     /// Parses the text form.
     pub fn parse(text: &str) -> Option<Self> {
         let [index, at, verb, subject] = text.split('.').collect::<Vec<_>>()[..] else {
             return None;
         };
         let kind = match verb {
+            "require" if subject == "keys" => Kind::RequireKeys,
             "revoke" => Kind::RevokeKey(subject.parse().ok()?),
             "suspend" => Kind::Suspend(subject.to_owned()),
             "resume" => Kind::Resume(subject.to_owned()),
@@ -100,6 +108,7 @@ impl Act {
 
     fn verb_and_subject(&self) -> (&'static str, &dyn fmt::Display) {
         match &self.kind {
+            Kind::RequireKeys => ("require", &"keys"),
             Kind::RevokeKey(key) => ("revoke", key),
             Kind::Suspend(workspace) => ("suspend", workspace),
             Kind::Resume(workspace) => ("resume", workspace),

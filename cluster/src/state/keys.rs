@@ -1,9 +1,13 @@
 //! API keys: made, ended, found by what a client sends.
 
 use super::State;
+use super::acts::Kind;
 use super::workspaces::set;
-use crate::command::{Outcome, Rejection};
-use crate::model::{ApiKey, Digest, KeyId, KeyRestrictions, LogTime};
+use crate::command::{Command, Outcome, Rejection};
+use crate::model::{ApiKey, Digest, KeyId, KeyRestrictions, Level, LogTime};
+
+/// The workspace of clients that need no key.
+pub const OPEN_WORKSPACE: &str = "default";
 
 /// A workspace with this many keys cannot create another.
 pub const MAX_WORKSPACE_KEYS: usize = 100;
@@ -16,6 +20,9 @@ impl State {
             } else {
                 Outcome::Rejected(Rejection::IdempotencyConflict)
             };
+        }
+        if self.level >= Level::FORMER_KEYS && !self.has_had_key() {
+            self.note_act(Kind::RequireKeys);
         }
         key.created_at = self.now;
         set(&mut self.tenants.restrictions, key.id, restrictions);
@@ -39,6 +46,27 @@ impl State {
             self.key_roots.insert(key.id, self.rate_limit_key(creator));
         }
         self.create_key(key, self.key_restrictions(creator))
+    }
+
+    /// Whether a key exists or, from [`Level::FORMER_KEYS`] on, has existed.
+    pub fn has_had_key(&self) -> bool {
+        self.has_former_key || !self.keys.is_empty()
+    }
+
+    /// Records in the state of a backup that its cluster has had a key.
+    pub fn note_former_key(&mut self) {
+        self.amend(Command::RaiseLevel(Level::FORMER_KEYS));
+        self.has_former_key = true;
+    }
+
+    /// Whether a workspace that only a key can reach has data, or was erased.
+    pub(super) fn has_trace_of_key(&self) -> bool {
+        let statuses = self.tenants.statuses.iter();
+        let erased = statuses.filter(|(_, status)| status.is_closed());
+        erased
+            .map(|(name, _)| name.as_str())
+            .chain(self.workspaces_with_data())
+            .any(|name| name != OPEN_WORKSPACE)
     }
 
     /// The scope and expiry of a key.
@@ -73,6 +101,7 @@ impl State {
                 self.key_roots.remove(&key.id);
                 self.tenants.restrictions.remove(&key.id);
                 self.tenants.last_used.remove(&key.id);
+                self.has_former_key |= self.level >= Level::FORMER_KEYS;
                 Outcome::Accepted
             }
             None => Outcome::Rejected(Rejection::UnknownKey),

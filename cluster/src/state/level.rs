@@ -27,7 +27,7 @@
 //! | 20 | a stage without tasks pins its job to a capability; a standalone task may have a plan |
 //! | 21 | a request or an import may name a render's stored file; a webhook URL may have credentials, and 2,083 characters |
 //! | 22 | the CPU time of attempts is a usage counter |
-//! | 23 | a failed delivery to a destination has an event, and is retried on request; admitting a job renews its assets |
+//! | 23 | a failed delivery to a destination has an event, and is retried on request; admitting a job renews its assets; the state records that a key has existed |
 
 use super::State;
 use crate::command::{Outcome, Rejection};
@@ -46,6 +46,9 @@ impl State {
             for (job, ()) in self.deletions.purged.clone() {
                 self.remove_filename(job);
             }
+        }
+        if previous < Level::FORMER_KEYS && self.level >= Level::FORMER_KEYS {
+            self.has_former_key = self.has_trace_of_key();
         }
         if previous < Level::REDELIVERY && self.level >= Level::REDELIVERY {
             // An endpoint with the default events gets the new one too.

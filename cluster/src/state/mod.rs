@@ -69,7 +69,7 @@ pub use fail::{MAX_FAILURES, MAX_LOSSES};
 #[doc(hidden)]
 pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
-pub use keys::MAX_WORKSPACE_KEYS;
+pub use keys::{MAX_WORKSPACE_KEYS, OPEN_WORKSPACE};
 #[doc(hidden)]
 pub use losses::suspects;
 pub use projects::Library;
@@ -174,6 +174,9 @@ pub struct State {
     /// The setbacks of unfinished jobs. Snapshots append it from level 19 on.
     #[serde(skip)]
     pub(crate) setbacks: OrdMap<JobId, Setbacks>,
+    /// Whether an API key has been removed. Snapshots append it from level 23 on.
+    #[serde(skip)]
+    pub(crate) has_former_key: bool,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,

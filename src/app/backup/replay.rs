@@ -9,7 +9,6 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 
 use super::restore::Report;
 use super::successors::Successors;
-use crate::edge::draw_key;
 use crate::plan::RequestObject;
 use crate::store::{ObjectStore, StoreError, keys};
 
@@ -52,6 +51,7 @@ pub(super) async fn acts(
         .iter()
         .filter(|(generation, _)| *generation == Some(0));
     let own: Vec<&Act> = own.map(|(_, act)| act).collect();
+    let has_had_key = state.has_had_key() || recorded.iter().any(|(_, act)| act.proves_key());
     let mut due = Vec::new();
     for act in state.abandoned_acts(&own) {
         let (act, warning) = act.as_abandoned();
@@ -68,7 +68,6 @@ pub(super) async fn acts(
             due.push(act);
         }
     }
-    let had_keys = !state.keys.is_empty();
     for act in due {
         match state.repeat(&act) {
             Ok(done) => report
@@ -78,12 +77,10 @@ pub(super) async fn acts(
         }
     }
     report.facts.dedup();
-    if had_keys && state.keys.is_empty() {
-        // A server without any key accepts every request on loopback, also through a proxy.
-        let lock = draw_key(None, "placeholder of a restore".to_owned());
-        state.amend(Command::CreateKey(lock.kept));
+    if has_had_key && state.keys.is_empty() {
+        state.note_former_key();
         report.warnings.push(
-            "every API key in the backup was revoked since. A placeholder keeps the API closed; create keys with \
+            "the restored cluster has no API key, and stays closed unless auth.required is false; create keys with \
              `framelane keys create`"
                 .to_owned(),
         );
@@ -139,7 +136,7 @@ mod tests {
     };
 
     use super::*;
-    use crate::edge::store_act;
+    use crate::edge::{draw_key, store_act};
     use crate::roles::ownership::takeover::take_over;
     use crate::store::LocalStore;
 
@@ -266,13 +263,30 @@ mod tests {
         state.amend(key(1, "a"));
         let (state, report) = restored(&store, "A", &state).await;
         assert_eq!(state.workspace_status("a"), WorkspaceStatus::Suspended);
-        assert_eq!(state.keys.len(), 1);
-        assert!(!state.keys.contains_key(&KeyId(1)));
+        assert!(state.keys.is_empty() && state.has_had_key());
         let [unknown, closed] = &report.warnings[..] else {
             panic!("{report:?}");
         };
         assert!(unknown.contains("of-a-later-release"), "{unknown}");
         assert!(closed.contains("keys create"), "{closed}");
+    }
+
+    #[tokio::test]
+    async fn a_backup_from_before_the_first_key_does_not_open_the_api() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let mut state = State::default();
+        state.amend(Command::RaiseLevel(Level::NEWEST));
+        let keyless = state.clone();
+        assert!(!restored(&store, "A", &keyless).await.0.has_had_key());
+        state.amend(key(1, "a"));
+        record(&store, "A", &state).await;
+        let recorded = store.list(keys::ACTS).await.unwrap();
+        assert_eq!(
+            recorded[0].key.0,
+            "acts-v1/A/00000000000000000002.0.require.keys"
+        );
+        assert!(restored(&store, "A", &keyless).await.0.has_had_key());
     }
 
     #[tokio::test]

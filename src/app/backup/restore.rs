@@ -74,6 +74,7 @@ pub(crate) async fn restore_with_report(
          first copy `objects/` into it, or omit --replace to restore without uploads and outputs",
         data_dir.display()
     );
+    settings.create_data_dir()?;
     let mut target = match RestoreTarget::lock(data_dir).await {
         Err(error @ BackupError::Coordinator(Error::InUse { .. })) => {
             bail!("{error}: stop the server, or rehearse with --check")

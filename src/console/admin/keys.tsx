@@ -51,7 +51,7 @@ export function Keys(): JSX.Element {
     });
   }
   function revoke({ id, hint }: Key): void {
-    const effect = keys.data?.data.length === 1 ? "It is the last key." : "Its users lose access immediately.";
+    const effect = keys.data?.data.length === 1 ? "It is the last key, and the server stays closed without it." : "Its users lose access immediately.";
     if (confirm(`Revoke ${hint}? ${effect}`)) action.run(() => request("DELETE", `admin/v1/keys/${id}`));
   }
   return (

@@ -9,8 +9,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue};
 use cluster::State;
 use cluster::model::{ApiKey, KeyId, KeyScope};
+use cluster::state::OPEN_WORKSPACE;
 
-use super::open::{check_names, is_direct};
+use super::open::{check_names, is_direct, is_forwarded};
 use super::scope::check_scope;
 use super::standing::{Standing, ensure_active};
 use super::token::digest;
@@ -18,9 +19,6 @@ use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::extract::OPERATORS;
 use crate::request_log::LogFields;
-
-/// The workspace of those who need no key.
-pub(super) const OPEN_WORKSPACE: &str = "default";
 
 /// A client of /v1.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,9 +76,17 @@ pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
         });
     }
     if !is_open(edge) {
+        let message = "Missing API key: send `Authorization: Bearer fl_…`.";
+        return Err(with_remedy(
+            edge,
+            ApiError::new(Code::Unauthorized, message),
+        ));
+    }
+    if edge.config().access.required.is_none() && is_forwarded(&parts.headers) {
         return Err(ApiError::new(
             Code::Unauthorized,
-            "Missing API key: send `Authorization: Bearer fl_…`.",
+            "Missing API key: a request through a proxy (with `Forwarded` or `X-Forwarded-*`) needs one. \
+             Create it with `framelane keys create`, or set `auth.required = false`.",
         ));
     }
     check_names(edge.config(), &parts.headers, &parts.uri)?;
@@ -94,15 +100,15 @@ pub(crate) fn client(edge: &Edge, parts: &Parts) -> Result<Client, ApiError> {
 }
 
 /// By what an operator may pass: an admin key, or a direct connection from this machine while
-/// the server is open and on loopback.
+/// the server is open and on loopback. With its scope.
 ///
 /// # Errors
 /// 401 without a good key, 403 for a workspace's key, an insufficient scope and strangers.
-pub(crate) fn operator(edge: &Edge, parts: &Parts) -> Result<Standing, ApiError> {
+pub(crate) fn operator(edge: &Edge, parts: &Parts) -> Result<(Standing, KeyScope), ApiError> {
     if let Some((key, scope)) = authenticate(edge, parts)? {
         if key.is_admin {
             check_scope(parts, scope)?;
-            return Ok(Standing::Key(key.id));
+            return Ok((Standing::Key(key.id), scope));
         }
         return Err(ApiError::new(
             Code::Forbidden,
@@ -115,27 +121,36 @@ pub(crate) fn operator(edge: &Edge, parts: &Parts) -> Result<Standing, ApiError>
         .map(|ConnectInfo(peer)| *peer);
     let is_here = edge.config().access.is_on_loopback && is_direct(peer, &parts.headers);
     if !is_here || !is_open(edge) {
-        return Err(ApiError::new(
+        let error = ApiError::new(
             Code::Unauthorized,
-            "The admin API needs an admin key (`Authorization: Bearer fla_…`) or, while no key \
-             exists, a direct connection from this machine.",
-        ));
+            "The admin API needs an admin key (`Authorization: Bearer fla_…`) or, until the first \
+             key is created, a direct connection from this machine.",
+        );
+        return Err(with_remedy(edge, error));
     }
     check_names(edge.config(), &parts.headers, &parts.uri)?;
-    Ok(Standing::OpenOperator)
+    Ok((Standing::OpenOperator, KeyScope::Full))
+}
+
+/// Adds to a 401 how to get a key, if the server is closed and has none.
+fn with_remedy(edge: &Edge, error: ApiError) -> ApiError {
+    if is_open(edge) || !edge.state().keys.is_empty() {
+        return error;
+    }
+    error.with_advice("This server has no key: stop it, and run `framelane keys create`.")
 }
 
 /// Whether /v1 needs no key now.
 pub(super) fn is_open(edge: &Edge) -> bool {
-    let has_keys = !edge.state().keys.is_empty();
-    edge.config().access.is_open(has_keys)
+    edge.config().access.is_open(&edge.state())
 }
 
 /// The request's key and its scope, if it has a key. Notes the key's use.
 fn authenticate(edge: &Edge, parts: &Parts) -> Result<Option<(ApiKey, KeyScope)>, ApiError> {
     // One state for all lookups: a key that is revoked between two of them would have no restrictions.
     let state = edge.state();
-    let Some(key) = shown(&state, &parts.headers)? else {
+    let key = shown(&state, &parts.headers).map_err(|error| with_remedy(edge, error))?;
+    let Some(key) = key else {
         return Ok(None);
     };
     let workspace = (!key.is_admin).then_some(key.workspace.as_str());

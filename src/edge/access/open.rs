@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use axum::http::header::{self, HeaderName};
 use axum::http::{HeaderMap, Uri, uri};
+use cluster::State;
 
 use crate::config::{Access, EdgeConfig};
 use crate::error::{ApiError, Code};
@@ -18,9 +19,12 @@ impl Access {
     }
 
     /// Whether /v1 needs no key now. The first key closes every listener, one that
-    /// `auth.required = false` had opened too.
-    pub fn is_open(self, has_keys: bool) -> bool {
-        !has_keys && !self.required.unwrap_or(!self.is_on_loopback)
+    /// `auth.required = false` had opened too. Only that setting opens it again.
+    pub fn is_open(self, state: &State) -> bool {
+        match self.required {
+            Some(required) => !required && state.keys.is_empty(),
+            None => self.is_on_loopback && !state.has_had_key(),
+        }
     }
 }
 
@@ -84,11 +88,15 @@ fn is_from_another_page(config: &EdgeConfig, headers: &HeaderMap, uri: &Uri) -> 
 /// Whether a request comes directly from this machine: one that a proxy passed on does not,
 /// whatever its address.
 pub(super) fn is_direct(peer: Option<SocketAddr>, headers: &HeaderMap) -> bool {
-    peer.is_some_and(|peer| peer.ip().to_canonical().is_loopback())
-        && !headers
-            .keys()
-            .map(HeaderName::as_str)
-            .any(|name| name == "forwarded" || name.starts_with("x-forwarded-"))
+    peer.is_some_and(|peer| peer.ip().to_canonical().is_loopback()) && !is_forwarded(headers)
+}
+
+/// Whether a proxy says that it passed the request on.
+pub(super) fn is_forwarded(headers: &HeaderMap) -> bool {
+    headers
+        .keys()
+        .map(HeaderName::as_str)
+        .any(|name| name == "forwarded" || name.starts_with("x-forwarded-"))
 }
 
 fn is_loopback_name(host: &str) -> bool {
@@ -115,7 +123,10 @@ fn plain(host: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use cluster::command::Command;
+
     use super::*;
+    use crate::access::draw_key;
 
     #[test]
     fn what_is_open_follows_from_setting_listener_and_keys() {
@@ -137,7 +148,11 @@ mod tests {
                 is_on_loopback,
             };
             assert_eq!(access.may_start(has_keys), starts, "{access:?} {has_keys}");
-            assert_eq!(access.is_open(has_keys), open, "{access:?} {has_keys}");
+            let mut state = State::default();
+            if has_keys {
+                state.amend(Command::CreateKey(draw_key(None, String::new()).kept));
+            }
+            assert_eq!(access.is_open(&state), open, "{access:?} {has_keys}");
         }
     }
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use cluster::State;
 use cluster::model::{KeyId, LogTime, WorkspaceStatus};
+use cluster::state::OPEN_WORKSPACE;
 
-use super::caller::{OPEN_WORKSPACE, is_open};
+use super::caller::is_open;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
 use crate::timestamp::rfc3339;

@@ -18,8 +18,9 @@ pub(crate) async fn guard(State(edge): State<Edge>, request: Request, next: Next
     }
     let (mut parts, body) = request.into_parts();
     match access::operator(&edge, &parts) {
-        Ok(standing) => {
+        Ok((standing, scope)) => {
             parts.extensions.insert(standing);
+            parts.extensions.insert(scope);
             let request = Request::from_parts(parts, body);
             access::with_applied_index(&edge, request, next).await
         }

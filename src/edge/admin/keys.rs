@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::access::{Creator, ScopeName, draw_key};
+use crate::access::{Creator, ScopeName, Standing, draw_key};
 use crate::composition::{Json, Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
@@ -87,7 +87,7 @@ pub(crate) struct NewKeyBody {
     /// What the key may do; `full` if omitted. An admin key cannot have `write`.
     #[serde(default)]
     scope: Option<ScopeName>,
-    /// Expiry time, in the future. If omitted, the key does not expire.
+    /// Expiry time, in the future. If omitted, the key does not expire. An admin key expires no later than its creator.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = DateTime)]
     expires_at: Option<LogTime>,
@@ -143,6 +143,7 @@ pub(crate) async fn keys(
     ))]
 pub(crate) async fn create_key(
     State(edge): State<Edge>,
+    Extension(standing): Extension<Standing>,
     Extension(log): Extension<Arc<LogFields>>,
     params: Params,
     body: JsonBody,
@@ -157,9 +158,16 @@ pub(crate) async fn create_key(
     let workspace = wanted.workspace;
     let workspace = (!is_admin).then(|| workspace.unwrap_or_else(|| DEFAULT_WORKSPACE.to_owned()));
     let drawn = draw_key(workspace, wanted.name.unwrap_or_default());
+    // One state for both: a key that was revoked while the body arrived would have no expiry.
+    let state = edge.state();
+    standing.check(&edge, &state)?;
+    let latest = match standing {
+        Standing::Key(creator) if is_admin => state.key_restrictions(creator).expires_at,
+        _ => None,
+    };
     let restrictions = KeyRestrictions {
         scope: wanted.scope.map_or(KeyScope::Full, KeyScope::from),
-        expires_at: wanted.expires_at,
+        expires_at: wanted.expires_at.into_iter().chain(latest).min(),
     };
     log.set_new_key(drawn.kept.id);
     let kept = edge

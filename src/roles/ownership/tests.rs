@@ -3,6 +3,7 @@
 mod copies;
 mod future_dates;
 mod missing;
+mod rollbacks;
 
 use std::time::SystemTime;
 

@@ -1,6 +1,7 @@
 //! The leader as the store's only writer: it writes the heartbeat, and restarts the hold when it finds a beat that is not
 //! from its own log.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use cluster::coordinator::{Coordinator, Leadership};
@@ -9,6 +10,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::heartbeat::{Beat, directory_id};
+use super::rollback::LostLog;
 use super::takeover::SILENCE;
 use super::{Standing, read_number};
 use crate::settings::Settings;
@@ -22,6 +24,8 @@ const RENEWAL: Duration = Duration::from_secs(60);
 pub(super) struct Writer {
     pub(super) coordinator: Coordinator,
     directory: String,
+    /// The file with the directory ID of the last second writer, so that a restart does not mistake its log for a lost one.
+    second_writer_file: PathBuf,
     progress: Mutex<Progress>,
     failures: Sweep,
 }
@@ -35,6 +39,8 @@ struct Progress {
     /// A beat whose write has no outcome yet. It is retried unchanged, so that a late arrival is recognised.
     pending: Option<Beat>,
     second_writer: Option<SecondWriter>,
+    /// What a check has found that the state lacks.
+    lost_log: Option<LostLog>,
 }
 
 #[derive(Clone, Copy)]
@@ -55,6 +61,7 @@ impl Writer {
         Self {
             coordinator,
             directory: directory_id(&settings.data_dir),
+            second_writer_file: settings.data_dir.join("raft/second-writer-v1"),
             progress: Mutex::default(),
             failures: Sweep::new("heartbeat"),
         }
@@ -104,11 +111,15 @@ impl Writer {
                 || foreign.is_some_and(|beat| beat.is_ahead_of(&state))
             {
                 self.restart_hold(store).await?;
+                if !foreign.is_some_and(|beat| self.is_of_second_writer(beat)) {
+                    progress.lost_log = Some(LostLog::new(&state, foreign));
+                }
                 tracing::warn!(
                     applied = state.applied.0,
-                    "this data directory is older than the object store, so keys that were revoked since work \
-                     again. To repeat such acts, stop the server, run `framelane cluster backup FILE --from-disk`, \
-                     and then `framelane cluster restore FILE --replace`; or restore a newer backup"
+                    "this data directory is older than the object store. Only a sole coordinator repeats the lost \
+                     revocations and suspensions by itself. To repeat all acts, stop the servers, run `framelane \
+                     cluster backup FILE --from-disk`, and then `framelane cluster restore FILE --replace`; or \
+                     restore a newer backup"
                 );
             }
         }
@@ -132,6 +143,15 @@ impl Writer {
         })
     }
 
+    /// The log that the checks so far have found to be lost.
+    pub(super) async fn take_lost_log(&self) -> Option<LostLog> {
+        self.progress.lock().await.lost_log.take()
+    }
+
+    fn is_of_second_writer(&self, beat: &Beat) -> bool {
+        std::fs::read_to_string(&self.second_writer_file).is_ok_and(|id| id == beat.directory)
+    }
+
     async fn note_second_writer(
         &self,
         store: &dyn ObjectStore,
@@ -147,6 +167,12 @@ impl Writer {
             });
         }
         self.restart_hold(store).await?;
+        // A resumed snapshot finds beats with its own ID.
+        if beat.directory != self.directory
+            && let Err(error) = std::fs::write(&self.second_writer_file, &beat.directory)
+        {
+            tracing::error!(%error, "failed to write `{}`", self.second_writer_file.display());
+        }
         tracing::error!(
             host = beat.host,
             "a second writer has used the object store with a copy of this state, so deletions wait. If it is a \

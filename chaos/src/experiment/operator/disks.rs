@@ -70,7 +70,11 @@ impl Operator {
         self.back_up().await?;
         self.roll_back(copies).await?;
         self.wait_for_sweeps().await;
-        self.recover_from_newest_backup().await
+        self.recover_from_newest_backup().await?;
+        if self.deployment.layout == Layout::SingleServer {
+            self.tenants.resume_reopened(&mut self.deployment).await?;
+        }
+        Ok(())
     }
 
     /// The servers take a write on older copies of their logs, and are then restored as their log advises.
@@ -153,6 +157,7 @@ impl Operator {
 
     async fn copy_logs(&mut self) -> Result<Vec<PathBuf>> {
         self.deployment.stop().await?;
+        self.tenants.note_snapshot();
         let mut copies = Vec::new();
         for server in 0..self.deployment.servers.len() {
             copies.push(self.copy_log(server).await?);
@@ -170,6 +175,10 @@ impl Operator {
             fs::remove_dir_all(&raft)?;
             fs::rename(copy.join("raft"), raft)?;
         }
-        self.deployment.start_again().await
+        self.deployment.start_again().await?;
+        if self.deployment.layout == Layout::SingleServer {
+            self.tenants.verify_closed(&self.deployment).await?;
+        }
+        Ok(())
     }
 }

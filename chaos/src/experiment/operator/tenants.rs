@@ -1,6 +1,6 @@
 //! The commands that create and remove the workspaces' data, and the model of what must exist afterwards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result, ensure};
 use rand::Rng as _;
@@ -65,6 +65,7 @@ impl Item {
 
 pub(super) struct Tenants {
     statuses: BTreeMap<Workspace, Status>,
+    erased_since_snapshot: BTreeSet<Workspace>,
     items: Vec<Item>,
     image: Vec<u8>,
     renders: usize,
@@ -75,6 +76,7 @@ impl Tenants {
         let workspaces = OTHERS.into_iter().chain([STEADY]);
         Ok(Self {
             statuses: workspaces.map(|name| (name, Status::Active)).collect(),
+            erased_since_snapshot: BTreeSet::new(),
             items: Vec::new(),
             image: std::fs::read(bench.repository_file("tests/media/framelane.png")?)?,
             renders: 0,
@@ -128,6 +130,39 @@ impl Tenants {
             if self.statuses[workspace] == Status::Active {
                 self.change(deployment, workspace, Status::Suspended)
                     .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails unless a sole server that was just rolled back rejects every revoked key, and every key of a workspace that
+    /// is not active.
+    pub(super) async fn verify_closed(&self, deployment: &Deployment) -> Result<()> {
+        for item in &self.items {
+            if let Some(secret) = item.secret()
+                && (item.is_removed || self.statuses[item.workspace] != Status::Active)
+            {
+                let client = deployment.admin().with_key(secret);
+                let status = call(&client, "GET", "/v1/workspace", None).await?.status;
+                let id = &item.id;
+                ensure!(
+                    matches!(status, 401 | 403),
+                    "the key {id} gets {status} after a rollback"
+                );
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn note_snapshot(&mut self) {
+        self.erased_since_snapshot.clear();
+    }
+
+    /// Resumes the workspaces that were erased and reopened since the snapshot. A sole server suspends them at a rollback.
+    pub(super) async fn resume_reopened(&mut self, deployment: &mut Deployment) -> Result<()> {
+        for workspace in self.erased_since_snapshot.clone() {
+            if self.statuses[workspace] == Status::Active {
+                self.change(deployment, workspace, Status::Active).await?;
             }
         }
         Ok(())
@@ -299,6 +334,7 @@ impl Tenants {
         let path = format!("/admin/v1/workspaces/{workspace}");
         if status == Status::Erased {
             succeed(&admin, "POST", &format!("{path}/erase"), None).await?;
+            self.erased_since_snapshot.insert(workspace);
             for item in self
                 .items
                 .iter_mut()

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use super::{Act, Kind};
 use crate::State;
-use crate::model::WorkspaceStatus;
+use crate::command::Command;
+use crate::model::{WorkspaceChange, WorkspaceStatus};
 
 impl Act {
     /// Whether it can come after `state` in one log.
@@ -78,6 +79,43 @@ impl State {
         };
         abandoned.extend(unexplained.into_values().flatten().filter(lacks));
         abandoned
+    }
+
+    /// The commands that repeat the revocations and suspensions among `lost`, which are in order of time, each with its
+    /// act. An erasure becomes a suspension, which no later resume lifts: the erased data and keys are back.
+    pub fn closing_commands<'a>(&self, lost: &'a [Act]) -> Vec<(&'a Act, Command)> {
+        let mut commands = Vec::new();
+        let mut closed: BTreeMap<&str, Vec<&Act>> = BTreeMap::new();
+        for act in lost {
+            match &act.kind {
+                Kind::RevokeKey(key) if self.keys.contains_key(key) => {
+                    commands.push((act, Command::RevokeKey { key: *key }));
+                }
+                Kind::Suspend(workspace) | Kind::Erase(workspace) => {
+                    closed.entry(workspace).or_default().push(act);
+                }
+                Kind::Resume(workspace) => closed.entry(workspace).or_default().retain(|earlier| {
+                    matches!(earlier.kind, Kind::Erase(_))
+                        && (!earlier.precedes(self) || self.has_survived(earlier))
+                }),
+                _ => {}
+            }
+        }
+        for (workspace, acts) in closed {
+            if let Some(&act) = acts.last()
+                && self.workspace_status(workspace) == WorkspaceStatus::Active
+            {
+                let suspension = Command::UpdateWorkspace {
+                    workspace: workspace.to_owned(),
+                    change: WorkspaceChange {
+                        suspended: Some(true),
+                        ..WorkspaceChange::default()
+                    },
+                };
+                commands.push((act, suspension));
+            }
+        }
+        commands
     }
 
     /// Whether `act` is an erasure, and its workspace still has a key from before it.

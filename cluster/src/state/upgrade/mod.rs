@@ -44,7 +44,8 @@ const WITH_ERASED: u8 = 10;
 const WITH_TENANTS: u8 = 11;
 /// Encoding version of levels 19 to 22: the same, followed by the jobs' setbacks.
 const WITH_SETBACKS: u8 = 12;
-/// Encoding version from level 23 on: the same, followed by the times at which assets were renewed.
+/// Encoding version from level 23 on: the same, followed by the times at which assets were renewed, and
+/// [`State::has_former_key`].
 const WITH_RENEWALS: u8 = 13;
 
 /// Encodes a state for a snapshot.
@@ -125,7 +126,7 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
             if level < Level::RENEWAL {
                 return codec::encode_version_into(&with_setbacks, WITH_SETBACKS, writer);
             }
-            let with_renewals = (with_setbacks, extras::renewals(state));
+            let with_renewals = (with_setbacks, extras::renewals(state), state.has_former_key);
             codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer)
         }
     }
@@ -217,8 +218,12 @@ pub(crate) fn decode_from(
                     },
                 ),
                 WITH_SETBACKS => codec::decode_payload_from(reader, length).map(with_setbacks),
-                WITH_RENEWALS => codec::decode_payload_from(reader, length)
-                    .map(|(earlier, renewals)| extras::renew(with_setbacks(earlier), renewals)),
+                WITH_RENEWALS => codec::decode_payload_from(reader, length).map(
+                    |(earlier, renewals, has_former_key)| State {
+                        has_former_key,
+                        ..extras::renew(with_setbacks(earlier), renewals)
+                    },
+                ),
                 _ => Err(CodecError::UnknownVersion(version)),
             }
         }

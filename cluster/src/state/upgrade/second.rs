@@ -135,6 +135,7 @@ impl From<Second> for State {
             acts: crate::state::Acts::default(),
             tenants: Tenants::default(),
             setbacks: OrdMap::new(),
+            has_former_key: false,
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),

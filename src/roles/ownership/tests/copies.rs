@@ -24,7 +24,7 @@ pub(super) async fn production(directory: &tempfile::TempDir) -> Server {
     server
 }
 
-fn age_heartbeat(directory: &tempfile::TempDir) {
+pub(super) fn age_heartbeat(directory: &tempfile::TempDir) {
     for marker in directory.path().join("objects/markers").read_dir().unwrap() {
         let file = std::fs::File::open(marker.unwrap().path()).unwrap();
         let modified = file.metadata().unwrap().modified().unwrap();
