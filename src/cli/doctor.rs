@@ -257,9 +257,8 @@ fn check_storage(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
             Err(error) => missing("storage", format!("{error:#}"), STORAGE_ADVICE),
         }];
         for (name, destination) in &settings.destinations {
-            if destination.access().is_shared() {
-                let detail = format!("if several workspaces use `{name}`, they can overwrite each other's files: put `{{workspace}}/` in its `prefix`, or list one workspace");
-                findings.push(warning("destination", detail));
+            if let Some(detail) = destination.access().warning() {
+                findings.push(warning("destination", format!("`{name}`: {detail}")));
             }
             findings.push(match storage::check_destination(settings, name).await {
                 Ok(()) => found("destination", name.clone()),

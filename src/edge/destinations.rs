@@ -1,11 +1,9 @@
 //! Which workspaces may deliver to a destination bucket, and under which prefix.
 
-use std::collections::BTreeSet;
-
 use cluster::model::is_workspace_name;
 
 use super::context::{Edge, Shared};
-use crate::composition::{Composition, Limits, Violation, ViolationCode};
+use crate::composition::{Composition, Limits, Validated, Violation, ViolationCode};
 
 const WORKSPACE: &str = "{workspace}";
 /// S3's limit for an object key.
@@ -22,8 +20,25 @@ pub struct DestinationAccess {
 
 impl DestinationAccess {
     /// Whether workspaces can overwrite each other's files.
-    pub fn is_shared(&self) -> bool {
+    fn is_shared(&self) -> bool {
         self.workspaces.len() != 1 && !self.prefix.contains(WORKSPACE)
+    }
+
+    /// Whether they can, although the operator has not listed them.
+    fn is_shared_by_all(&self) -> bool {
+        self.workspaces.is_empty() && self.is_shared()
+    }
+
+    /// What the operator should know once several workspaces have keys.
+    pub fn warning(&self) -> Option<&'static str> {
+        if self.is_shared_by_all() {
+            return Some(
+                "it rejects new requests while several workspaces have keys: put `{workspace}/` in its `prefix`, or list its `workspaces`",
+            );
+        }
+        self.is_shared().then_some(
+            "its workspaces can overwrite each other's files: put `{workspace}/` in its `prefix`, or list one workspace",
+        )
     }
 
     /// What is wrong with the rules, if anything.
@@ -66,8 +81,50 @@ impl Shared {
         let buckets = self.limits_of(workspace).destinations;
         let access = self.config().destinations.get(bucket);
         buckets.is_none_or(|names| names.iter().any(|name| name == bucket))
+            && self.ensure_isolated(bucket).is_ok()
             && access
                 .is_none_or(|access| key.starts_with(&access.prefix.replace(WORKSPACE, workspace)))
+    }
+
+    fn has_keys_of_several_workspaces(&self) -> bool {
+        let state = self.state();
+        let mut keys = state.keys.values().filter(|key| !key.is_admin);
+        keys.next()
+            .is_some_and(|first| keys.any(|key| key.workspace != first.workspace))
+    }
+
+    /// Whether any destination rejects new requests.
+    pub(super) fn has_contested_destination(&self) -> bool {
+        let mut buckets = self.config().destinations.keys();
+        buckets.any(|bucket| self.ensure_isolated(bucket).is_err())
+    }
+
+    /// Rejects a new request for `bucket` if it could replace another workspace's file. Accepted ones are not checked again.
+    pub(super) fn ensure_isolated(&self, bucket: &str) -> Result<(), Violation> {
+        let access = self.config().destinations.get(bucket);
+        if !access.is_some_and(DestinationAccess::is_shared_by_all)
+            || !self.has_keys_of_several_workspaces()
+        {
+            return Ok(());
+        }
+        let message = format!(
+            "cannot deliver to {bucket:?}: several workspaces could overwrite each other's files in it. The operator \
+             must put `{WORKSPACE}/` in that destination's `prefix`, or list its `workspaces`"
+        );
+        Err(super::admin::violation(
+            "destination.s3.bucket",
+            ViolationCode::Conflict,
+            &message,
+        ))
+    }
+
+    /// The same for a valid composition.
+    pub(super) fn if_isolated(&self, validated: Validated) -> Result<Validated, Vec<Violation>> {
+        if let Some(destination) = &validated.composition.destination {
+            self.ensure_isolated(&destination.s3.bucket)
+                .map_err(|violation| vec![violation])?;
+        }
+        Ok(validated)
     }
 
     /// The prefix of the composition's destination key.
@@ -103,15 +160,11 @@ impl Shared {
 
 impl Edge {
     pub(super) fn warn_of_shared_destinations(&self) {
-        let state = self.state();
-        let keys = state.keys.values().filter(|key| !key.is_admin);
-        let workspaces: BTreeSet<_> = keys.map(|key| &key.workspace).collect();
         for (destination, access) in &self.config().destinations {
-            if workspaces.len() > 1 && access.is_shared() {
-                tracing::warn!(
-                    destination,
-                    "workspaces can overwrite each other's files in this destination: put `{{workspace}}/` in its `prefix`, or list one workspace"
-                );
+            if let Some(warning) = access.warning()
+                && self.has_keys_of_several_workspaces()
+            {
+                tracing::warn!("destination `{destination}`: {warning}");
             }
         }
     }

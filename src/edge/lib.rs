@@ -43,6 +43,7 @@ mod ops;
 mod own_files;
 mod pages;
 mod params;
+mod passwords;
 mod places;
 mod pool;
 mod ports;

@@ -463,7 +463,8 @@ pub(super) fn judge(
             }
             _ => None,
         };
-        let judged = match judged.map(|(validated, _)| validated.warnings) {
+        let judged = judged.and_then(|(validated, _)| edge.if_isolated(validated));
+        let judged = match judged.map(|validated| validated.warnings) {
             Ok(warnings) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
             Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
         };

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
-use cluster::model::JobId;
+use axum::{Extension, Json};
+use cluster::model::{JobId, KeyScope};
 use cluster::state::Job;
 
 use super::jobs::found;
@@ -15,6 +15,7 @@ use crate::error::ApiError;
 use crate::extract::{OPERATORS, RenderId};
 use crate::openapi::errors;
 use crate::params::Params;
+use crate::passwords::Passwords;
 use crate::plan::RequestObject;
 use crate::store::StoreError;
 
@@ -36,6 +37,8 @@ pub(crate) async fn render(
 }
 
 /// Get a render's composition.
+///
+/// For a `read` key, the passwords in URLs are masked.
 #[utoipa::path(get, path = "/admin/v1/jobs/{id}/composition", tag = "admin",
     operation_id = "get_job_composition",
     params(("id" = String, Path, description = "Render ID")),
@@ -45,6 +48,7 @@ pub(crate) async fn render(
     ))]
 pub(crate) async fn composition(
     State(edge): State<Edge>,
+    Extension(scope): Extension<KeyScope>,
     RenderId(id): RenderId,
     params: Params,
 ) -> Result<Response, ApiError> {
@@ -58,7 +62,10 @@ pub(crate) async fn composition(
         result => result?,
     };
     let respond = move || match RequestObject::from_bytes(&bytes) {
-        Ok(request) => Ok(Json(request.composition).into_response()),
+        Ok(mut request) => {
+            Passwords::from(scope).apply(&mut request.composition);
+            Ok(Json(request.composition).into_response())
+        }
         Err(error) => Err(ApiError::unexpected("read a stored request", (id, error))),
     };
     edge.reads.run(OPERATORS, respond).await?

@@ -20,6 +20,7 @@ use crate::context::Edge;
 use crate::describe::warnings;
 use crate::error::{ApiError, Detail};
 use crate::memory::until_sent;
+use crate::passwords::Passwords;
 use crate::pool::detached;
 use crate::signing::FilePart;
 use crate::template::{Row, Table, Values, manifest_line};
@@ -42,6 +43,7 @@ pub(super) struct Manifest {
     pub(super) edge: Edge,
     pub(super) batch: Arc<RenderBatch>,
     pub(super) format: Format,
+    pub(super) passwords: Passwords,
     /// The validity of the URLs. Without it, they are empty.
     pub(super) ttl: Option<Duration>,
     /// Changes the results of the row at an index, or ends the manifest.
@@ -121,6 +123,9 @@ impl Manifest {
                     .into_iter()
                     .zip(results),
             );
+            for (_, cell) in &mut cells {
+                self.passwords.apply(cell);
+            }
             text.extend(match self.format {
                 Format::Csv => manifest_line(cells.into_iter().map(|(_, cell)| cell)),
                 Format::Json => {

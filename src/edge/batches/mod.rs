@@ -3,6 +3,7 @@
 pub(super) mod archive;
 mod cost;
 pub(super) mod create;
+mod destinations;
 mod draft;
 mod dry_run;
 mod erase;

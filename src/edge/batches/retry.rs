@@ -38,6 +38,7 @@ use crate::template::Fields;
         (status = 200, body = BatchBody, description = "Idempotent replay: the existing batch"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input is lost"),
+        (status = 422, body = ErrorBody, description = "`validation_failed`: the server no longer accepts a row's `destination`"),
         (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
         errors::BadCreation, errors::OverQuota, errors::NotFound, errors::WriteOrStoreFailed,
     ))]
@@ -64,6 +65,7 @@ pub(crate) async fn retry(
             "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
         ));
     }
+    edge.ensure_rows_isolated(&batch).await?;
     let attempt = |batch| propose_copy(&edge, batch, idempotency.clone());
     let (id, outcome) = edge.with_input(batch.new.id, attempt).await?;
     respond(&edge, Some(id), outcome).await

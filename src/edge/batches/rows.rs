@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use cluster::state::RenderBatch;
 use serde::Serialize;
+use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
@@ -27,6 +28,7 @@ use crate::memory::until_sent;
 use crate::openapi::errors;
 use crate::pages::PageRequest;
 use crate::params::Params;
+use crate::passwords::Passwords;
 use crate::shares::Share;
 use crate::status;
 use crate::store::disposition;
@@ -121,7 +123,7 @@ pub(crate) async fn rows(
         request.of(rows, |index| u128::from(*index))
     };
     let page = edge.in_turn(&client.workspace, select).await?;
-    let (values, memory) = values_of(&edge, &batch, page.items().to_vec())
+    let (values, memory) = values_of(&edge, &batch, page.items().to_vec(), client.scope.into())
         .await
         .ok()
         .unzip();
@@ -169,6 +171,7 @@ async fn values_of(
     edge: &Edge,
     batch: &RenderBatch,
     rows: Vec<u32>,
+    passwords: Passwords,
 ) -> Result<(RowValues, Share), ApiError> {
     let parts = Vec::from_iter(
         rows.iter()
@@ -177,12 +180,16 @@ async fn values_of(
     let input = edge.excerpt(batch.new.id, Reader::Request, parts).await?;
     let extract = move || {
         let mut values = RowValues::new();
+        let serialise = |mut value: Value| {
+            passwords.apply(&mut value);
+            to_raw_value(&value).map_err(|error| ApiError::unexpected("serialise a row", error))
+        };
         for index in rows {
             let row: Option<Row> = input.parse(Part::Row(index))?;
-            let text = row.map(|row| to_raw_value(&row.values)).transpose();
-            let text = text.map_err(|error| ApiError::unexpected("serialise a row", error))?;
+            let text = row.map(|row| serialise(row.values.into())).transpose()?;
             values.insert(Part::Row(index), text);
-            values.insert(Part::Errors(index), input.parse(Part::Errors(index))?);
+            let errors: Option<Value> = input.parse(Part::Errors(index))?;
+            values.insert(Part::Errors(index), errors.map(serialise).transpose()?);
         }
         Ok::<_, ApiError>((values, input.memory))
     };
@@ -235,6 +242,7 @@ pub(crate) async fn manifest(
         edge: edge.clone(),
         batch,
         format,
+        passwords: client.scope.into(),
         ttl: Some(ttl),
         adjust: Box::new(move |_, _| {
             standing

@@ -159,6 +159,7 @@ impl Totals {
             warnings,
             ..
         } = validate_request(&expanded.json, &edge.limits_of(workspace))
+            .and_then(|validated| edge.if_isolated(validated))
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;

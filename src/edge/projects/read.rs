@@ -13,10 +13,11 @@ use utoipa::ToSchema;
 
 use crate::context::Edge;
 use crate::error::ApiError;
-use crate::extract::{Caller, Workspace};
+use crate::extract::Caller;
 use crate::openapi::errors;
 use crate::pages::Listing;
 use crate::params::Params;
+use crate::passwords::Passwords;
 use crate::pool::detached;
 use crate::preview::JudgedBody;
 use crate::template::{Document, Missing, Values};
@@ -191,6 +192,7 @@ pub(super) fn findings(
         let expanded = edge.expand(&template, &[], Missing::Sample)?;
         match edge
             .validate(workspace, &expanded.json)
+            .and_then(|validated| edge.if_isolated(validated))
             .map_err(|violations| expanded.blame(violations))
         {
             Ok(validated) => Ok(expanded
@@ -226,10 +228,12 @@ pub(super) async fn describe_whole(
     project: Arc<Project>,
     version: Option<u32>,
     is_full: bool,
+    passwords: Passwords,
 ) -> Result<ProjectBody, ApiError> {
-    let (document, version) = edge.document(&project, version).await?;
+    let (mut document, version) = edge.document(&project, version).await?;
     let (shared, workspace) = (edge.clone(), project.workspace.clone());
     let work = move || {
+        passwords.apply_to_document(&mut document);
         let (ok, violations) = findings(&shared, &project.workspace, &document);
         let body = describe(&project, &document, version);
         ProjectBody {
@@ -243,6 +247,8 @@ pub(super) async fn describe_whole(
 }
 
 /// Get a project.
+///
+/// For a `read` key, the passwords in URLs are masked.
 #[utoipa::path(get, path = "/v1/projects/{id}", tag = "projects", operation_id = "get_project",
     params(
         ("id" = String, Path, description = "Project ID"),
@@ -255,7 +261,7 @@ pub(super) async fn describe_whole(
     ))]
 pub(crate) async fn read(
     State(edge): State<Edge>,
-    Workspace(workspace): Workspace,
+    Caller(client): Caller,
     Path(id): Path<String>,
     params: Params,
 ) -> Result<Json<ProjectBody>, ApiError> {
@@ -264,10 +270,11 @@ pub(crate) async fn read(
         .choice("view", &[("summary", false), ("full", true)])?
         .unwrap_or(false);
     let version = params.integer("version", 1..=u32::MAX)?;
-    let _memory = edge.reserve_project(&workspace, &id, 0).await;
-    Ok(Json(
-        describe_whole(&edge, edge.project(&workspace, &id)?, version, is_full).await?,
-    ))
+    let _memory = edge.reserve_project(&client.workspace, &id, 0).await;
+    let project = edge.project(&client.workspace, &id)?;
+    describe_whole(&edge, project, version, is_full, client.scope.into())
+        .await
+        .map(Json)
 }
 
 /// List projects, newest first.
@@ -285,16 +292,21 @@ pub(crate) async fn list(
     Caller(client): Caller,
     params: Params,
 ) -> Result<Response, ApiError> {
+    let passwords = Passwords::from(client.scope);
     Listing::new(edge, client, "projects", params, &[])?
         .respond(
             |state, workspace, page| page.of(state.list_projects(page.range(workspace)), |id| id.0),
-            |edge, id| detached(list_item(edge, id)),
+            move |edge, id| detached(list_item(edge, id, passwords)),
         )
         .await
 }
 
 /// A project as the text of a list item; `None` if it was deleted.
-async fn list_item(edge: Edge, id: ProjectId) -> Result<Option<Box<RawValue>>, ApiError> {
+async fn list_item(
+    edge: Edge,
+    id: ProjectId,
+    passwords: Passwords,
+) -> Result<Option<Box<RawValue>>, ApiError> {
     let Some(project) = edge.state().library.projects.get(&id).cloned() else {
         return Ok(None);
     };
@@ -303,7 +315,10 @@ async fn list_item(edge: Edge, id: ProjectId) -> Result<Option<Box<RawValue>>, A
     let document = edge.document(&project, None).await;
     let serialise = move || {
         to_raw_value(&match document {
-            Ok((document, version)) => describe(&project, &document, version),
+            Ok((mut document, version)) => {
+                passwords.apply_to_document(&mut document);
+                describe(&project, &document, version)
+            }
             Err(_) => describe_unreadable(&project),
         })
     };

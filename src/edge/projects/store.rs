@@ -24,6 +24,7 @@ use crate::extract::{Accepts, JsonBody, Workspace};
 use crate::memory::parsed_size;
 use crate::openapi::errors;
 use crate::params::Params;
+use crate::passwords::Passwords;
 use crate::preview::{JudgedBody, violation};
 use crate::store::keys;
 use crate::template::{Document, Fields, MAX_OPS, Values};
@@ -271,7 +272,7 @@ pub(crate) async fn create(
     // A replay shows the newest version, which may be larger.
     drop(memory);
     let _memory = edge.reserve_project(&workspace, &id.to_string(), 0).await;
-    let body = describe_whole(&edge, stored, None, true).await?;
+    let body = describe_whole(&edge, stored, None, true, Passwords::Whole).await?;
     Ok(if id == project {
         created(StatusCode::CREATED, body)
     } else {
@@ -357,7 +358,9 @@ pub(crate) async fn rename(
     let RenameBody { name } = body.judge(&edge, &workspace, check).await?;
     revise(&edge, &workspace, &id, EditBody::default(), Some(name)).await?;
     let project = edge.project(&workspace, &id)?;
-    describe_whole(&edge, project, None, false).await.map(Json)
+    describe_whole(&edge, project, None, false, Passwords::Whole)
+        .await
+        .map(Json)
 }
 
 /// Stores the version that `edit` makes of the newest one. The caller has reserved its memory.

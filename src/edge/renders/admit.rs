@@ -208,6 +208,10 @@ pub(crate) async fn admit(
     } = request;
     // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
     if origin.is_none_or(|origin| origin.batch.is_none()) {
+        if let Some((bucket, _)) = &accepted.composition.destination {
+            edge.ensure_isolated(bucket)
+                .map_err(|violation| ApiError::validation(vec![violation]))?;
+        }
         let missing = edge.missing_capabilities(workspace, &capabilities).await?;
         if !missing.is_empty() {
             return Err(ApiError::validation(missing));

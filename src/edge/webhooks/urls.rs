@@ -5,10 +5,10 @@ use url::Url;
 
 use crate::context::Edge;
 use crate::error::ApiError;
+use crate::passwords::MASK;
 
 /// The limit of nodes below [`Level::LINKS`].
 const EARLIER_LIMIT: usize = 1024;
-const MASK: &str = "***";
 
 fn with_credentials(url: &str) -> Option<Url> {
     Url::parse(url)

@@ -16,6 +16,7 @@ use crate::batches::read::{completed_rows, row_of};
 use crate::batches::{CONCURRENT_ROWS, object};
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
+use crate::passwords::Passwords;
 use crate::renders::expired;
 use crate::store::keys;
 use crate::template::{FileName, number_duplicates};
@@ -196,6 +197,8 @@ impl Contents {
             edge: contents.edge.clone(),
             batch: Arc::clone(&batch),
             format: Format::Csv,
+            // A `read` key can get the archive's URL.
+            passwords: Passwords::Masked,
             ttl: None,
             adjust: Box::new(move |index, results| {
                 shared.name_file(index, results);

@@ -1,0 +1,111 @@
+//! Which keys see the password in a webhook's URL.
+
+use std::collections::BTreeSet;
+
+use axum::body::{Body, to_bytes};
+use serde_json::json;
+use tower::ServiceExt as _;
+
+use super::access::operations;
+use super::batches::{feed, path_of, unfinished};
+use super::key_scopes::create;
+use super::projects::project;
+use super::world::{World, composition, post};
+
+const PASSWORD: &str = "hunter2";
+const URL: &str = "https://ops:hunter2@hooks.example/in";
+const MASKED: &str = "https://ops:***@hooks.example/in";
+
+#[tokio::test]
+async fn no_route_shows_a_read_key_the_password() {
+    let world = World::new();
+    let mut template = composition();
+    template["variables"] = json!({"hook": {"type": "enum", "options": [URL], "default": URL}});
+    template["webhook_url"] = json!("{{hook}}");
+    let project = project(&world, &template).await;
+    world.post("/v1/webhooks", &json!({"url": URL})).await;
+    let request = json!({
+        "render_request": template, "webhook_url": URL, "skip_invalid": true,
+        "rows": [{"hook": URL}, {"hook": "https://ops:hunter2@other.example/"}],
+    });
+    let batch = path_of(&world.post("/v1/batches", &request).await);
+    feed(&world);
+    let job = unfinished(&world, 1).await[0];
+    world.complete(job, b"film").await;
+
+    let mut paths = vec![
+        format!("{project}?view=full"),
+        format!("{batch}/manifest?format=json"),
+        "/admin/v1/jobs?renders=true".to_owned(),
+    ];
+    let routes = operations(&world, "/v1/").into_iter();
+    for (_, route) in routes
+        .chain(operations(&world, "/admin/"))
+        .filter(|(method, route)| method == "GET" && !route.starts_with("/v1/webhooks"))
+    {
+        let route = route.replace("/v1/projects/{id}", &project);
+        let route = route.replace("/v1/batches/{id}", &batch);
+        paths.push(route.replace("{id}", &job.to_string()));
+    }
+    let mut leaks = Vec::new();
+    for scope in ["read", "full"] {
+        let client = create(&world, &json!({"scope": scope})).await;
+        let admin = create(&world, &json!({"scope": scope, "admin": true})).await;
+        let mut showing = BTreeSet::new();
+        for path in &paths {
+            let key = if path.starts_with("/v1/") {
+                &client
+            } else {
+                &admin
+            };
+            let mut response = world.ask("GET", path, Some(key)).await;
+            if let Some(location) = response.header("location").map(str::to_owned) {
+                response = world.get(&location).await;
+                assert_eq!(response.status, 200, "{path}");
+            }
+            if String::from_utf8_lossy(&response.bytes).contains(PASSWORD) {
+                showing.insert(path.clone());
+            }
+        }
+        leaks.push(showing);
+    }
+    let whole = BTreeSet::from([
+        format!("/admin/v1/jobs/{job}/composition"),
+        "/v1/projects".to_owned(),
+        format!("{project}?view=full"),
+        project,
+        format!("{batch}/rows"),
+        format!("{batch}/manifest"),
+        format!("{batch}/manifest?format=json"),
+    ]);
+    assert_eq!(leaks, [BTreeSet::new(), whole]);
+}
+
+#[tokio::test]
+async fn a_key_that_can_save_a_project_gets_the_password() {
+    let world = World::new();
+    let mut request = composition();
+    request["webhook_url"] = json!(URL);
+    let path = project(&world, &request).await;
+    let id = path.trim_start_matches("/v1/projects/");
+    let params = json!({"name": "get_project", "arguments": {"project_id": id}});
+    let call = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+    for (scope, expected) in [("read", MASKED), ("write", URL), ("full", URL)] {
+        let key = create(&world, &json!({"scope": scope})).await;
+        let full = format!("{path}?view=full");
+        let body = world.ask("GET", &full, Some(&key)).await.json();
+        request["webhook_url"] = json!(expected);
+        assert_eq!(body["render_request"], request, "{scope}");
+        assert_eq!(body["ok"], true);
+
+        let mcp = post("/mcp")
+            .header("host", "localhost")
+            .header("authorization", format!("Bearer {key}"));
+        let mcp = mcp.body(Body::from(call.to_string())).unwrap();
+        let response = world.router.clone().oneshot(mcp).await.unwrap();
+        let body = to_bytes(response.into_body(), usize::MAX).await.unwrap();
+        let text = String::from_utf8_lossy(&body);
+        assert!(text.contains(expected), "{scope}: {text}");
+        assert_eq!(text.contains(PASSWORD), scope != "read");
+    }
+}
