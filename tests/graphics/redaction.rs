@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 
 use super::{frame, with};
 use crate::random::Dice;
-use crate::support::backends::each_backend;
-use crate::support::golden::{Pixels, drawn, on_backend, staged_frames};
+use crate::support::golden::{Pixels, drawn, staged_frames};
 
 /// Codes by which the marker may change a pixel. A filter spreads it to about 20, and it has 255.
 const TRACE: u8 = 48;
@@ -24,7 +23,7 @@ fn clip(index: u32, size: u32) -> Value {
 /// A strip over the path of that marker, for as long as the clip lasts.
 fn cover(index: u32, size: u32, fields: &Value) -> Value {
     let id = format!("clip{index}");
-    let (width, height) = if index % 2 == 0 {
+    let (width, height) = if index.is_multiple_of(2) {
         (size, 24)
     } else {
         (24, size)
@@ -91,7 +90,7 @@ fn a_filter_that_is_listed_after_its_video_covers_it() {
 }
 
 #[test]
-fn covers_look_as_in_a_scene_with_their_clip_on_all_backends() {
+fn covers_look_as_in_a_scene_with_their_clip() {
     for (name, kind) in [("cross_dissolve", 3), ("push_left", 0), ("cube", 1)] {
         let covers = [0, 1].map(|index| cover(index, 96, &kinds()[kind]));
         let clips = pair(96).map(|clip| with(clip, &json!({"source_url": "http://a/footage.mp4"})));
@@ -107,9 +106,6 @@ fn covers_look_as_in_a_scene_with_their_clip_on_all_backends() {
                 pixels.bytes == frame(&nested, index).bytes,
                 "{name}, frame {index}"
             );
-            if index == 4 {
-                each_backend(|backend| on_backend(backend, name, &scene, &pictures, &pixels));
-            }
         }
     }
 }

@@ -467,7 +467,7 @@ fn against_stored(name: &str, reference: &Pixels) {
     }
 }
 
-pub fn on_backend(
+fn on_backend(
     backend: &mut dyn Compositor,
     name: &str,
     scene: &Scene,
