@@ -48,5 +48,6 @@ mod uploads;
 mod webhooks;
 mod window;
 mod work;
+mod workbooks;
 mod workspaces;
 mod world;

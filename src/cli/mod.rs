@@ -245,6 +245,9 @@ struct WorkerCall {
     /// Run one test of `doctor --qualify` and exit.
     #[arg(long)]
     qualify: bool,
+    /// Convert the workbook on standard input and exit.
+    #[arg(long)]
+    workbook: bool,
 }
 
 /// Where settings come from.
@@ -357,6 +360,8 @@ fn worker(call: WorkerCall) -> ExitCode {
         report(crate::worker::fingerprint::print().map(|()| ExitCode::SUCCESS))
     } else if call.qualify {
         report(crate::worker::qualify::print().map(|()| ExitCode::SUCCESS))
+    } else if call.workbook {
+        report(crate::worker::workbook::respond().map(|()| ExitCode::SUCCESS))
     } else if call.bench {
         report(crate::worker::bench::print().map(|()| ExitCode::SUCCESS))
     } else if call.probe_people {

@@ -2,9 +2,13 @@
 
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::Mutex;
 
 use anyhow::{Context as _, ensure};
-use framelane_model::template::{is_workbook, workbook_to_csv};
+use framelane_model::template::{SheetCsv, is_workbook};
+
+use crate::worker::program::OWN;
+use crate::worker::workbook::Converter;
 
 /// Its bytes, or those of a workbook's `sheet` as CSV.
 pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> {
@@ -26,7 +30,7 @@ pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> 
         ensure!(sheet.is_none(), "--sheet: `{name}` is not a workbook");
         return Ok(bytes);
     }
-    let csv = workbook_to_csv(&bytes, sheet).with_context(failed)?;
+    let csv = convert(&bytes, sheet).with_context(failed)?;
     if sheet.is_none() && !csv.others.is_empty() {
         errln!(
             "reading the sheet {:?}; --sheet chooses one of {:?}",
@@ -35,4 +39,19 @@ pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> 
         );
     }
     Ok(csv.text.into_bytes())
+}
+
+/// Converts one workbook at a time, however many MCP calls ask.
+fn convert(file: &[u8], sheet: Option<&str>) -> anyhow::Result<SheetCsv> {
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock();
+    let convert = || {
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        Ok(runtime.block_on(Converter::new(OWN).to_csv(file, sheet))?)
+    };
+    // The caller's thread may belong to another runtime.
+    std::thread::scope(|scope| scope.spawn(convert).join())
+        .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }

@@ -29,6 +29,7 @@ use super::places::ConnectionPlaces;
 use super::pool::Pool;
 use super::ports::{Observer, Previewer};
 use super::signing::Signer;
+use super::workbooks::WorkbookConverter;
 use super::write_probe::WriteProbe;
 use crate::composition::{Json, Validated, Violation, validate_request};
 use crate::render::text::{FontFiles, TextEngine};
@@ -48,6 +49,8 @@ pub struct Parts {
     pub observer: Arc<dyn Observer>,
     /// Draws previews.
     pub previewer: Arc<dyn Previewer>,
+    /// Converts workbooks.
+    pub workbooks: Arc<dyn WorkbookConverter>,
     /// Keeps requests and files.
     pub store: Arc<dyn ObjectStore>,
     /// The time from which links expire.

@@ -104,3 +104,4 @@ pub use router::{admin_router, router};
 pub use serve::{ServeLimits, serve};
 pub use uploads::{ArrivalError, notice_arrival};
 pub use webhooks::HttpWebhooks;
+pub use workbooks::WorkbookConverter;

@@ -14,6 +14,7 @@ use super::shares::{Share, Shares};
 const WORKSPACE_BYTES: u32 = 96 << 20;
 const TOTAL_BYTES: usize = 240 << 20;
 const ERASURES: usize = 2;
+const WORKBOOKS: usize = 2;
 /// Bytes of a tree for each byte of its text, if the values are short.
 const TREE_FACTOR: usize = 40;
 /// Bytes that may wait for a client without a reservation.
@@ -27,6 +28,8 @@ const MIN_RATE: u64 = 256 << 10;
 pub(super) struct Memory {
     /// Large MCP messages.
     pub(super) messages: Shares,
+    /// The processes that convert workbooks, by number.
+    pub(super) workbooks: Shares,
     /// The rows of batches that are being validated or copied.
     pub(super) new_rows: Shares,
     /// Project versions, and the requests that use them.
@@ -46,6 +49,7 @@ impl Memory {
         let kind = || Shares::new(WORKSPACE_BYTES, TOTAL_BYTES);
         Self {
             messages: kind(),
+            workbooks: Shares::new(1, WORKBOOKS),
             new_rows: kind(),
             projects: kind(),
             stored_rows: kind(),

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use futures::future::BoxFuture;
 
 use crate::composition::{Violation, ViolationCode};
 use crate::context::Edge;
@@ -12,7 +13,17 @@ use crate::extract::{Accepts, JsonBody, Workspace};
 use crate::memory::until_sent;
 use crate::openapi::{FileBytes, errors};
 use crate::params::Params;
-use crate::template::{WorkbookError, workbook_to_csv};
+use crate::template::{SheetCsv, WorkbookError};
+
+/// Converts workbooks outside this process: a file of a few KiB can take any amount of memory and time.
+pub trait WorkbookConverter: Send + Sync + 'static {
+    /// Converts the sheet named `sheet`, or else the first visible one with data. Dropping the future stops it.
+    fn to_csv<'a>(
+        &'a self,
+        file: &'a [u8],
+        sheet: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<SheetCsv, WorkbookError>>;
+}
 
 /// Convert a sheet of an Excel workbook to CSV.
 ///
@@ -35,15 +46,12 @@ pub(crate) async fn to_csv(
     let sheet = params.only(&["sheet"])?.text("sheet").map(str::to_owned);
     let (parts, body) = request.into_parts();
     let body = JsonBody::read(&edge, &parts, body, Accepts::Workbook).await?;
-    // The file's size does not tell what it inflates to, so it takes the workspace's whole share.
-    let memory = edge.memory.new_rows.take(&workspace, usize::MAX).await;
-    let convert = move || workbook_to_csv(&body.into_bytes(), sheet.as_deref());
-    let csv = edge
-        .pool
-        .run(&workspace, convert)
-        .await?
-        .map_err(|error| rejection(&error))?
-        .text;
+    // It also covers the result, until that has memory of its own.
+    let _process = edge.memory.workbooks.take(&workspace, 1).await;
+    let conversion = edge.parts.workbooks.to_csv(body.bytes(), sheet.as_deref());
+    let csv = conversion.await.map_err(|error| rejection(&error))?.text;
+    drop(body);
+    let memory = edge.memory.new_rows.take(&workspace, csv.len()).await;
     let body = until_sent(memory, csv.len(), Body::from(csv));
     Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], body).into_response())
 }
@@ -52,7 +60,8 @@ fn rejection(error: &WorkbookError) -> ApiError {
     let (path, code) = match error {
         WorkbookError::UnknownSheet { .. } => ("sheet", ViolationCode::UnknownReference),
         WorkbookError::TooLarge(_) => ("body", ViolationCode::LimitExceeded),
-        _ => ("body", ViolationCode::Type),
+        WorkbookError::Invalid(_) => ("body", ViolationCode::Type),
+        WorkbookError::Process(cause) => return ApiError::unexpected("convert a workbook", cause),
     };
     ApiError::validation(vec![Violation {
         path: path.to_owned(),

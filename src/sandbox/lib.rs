@@ -204,6 +204,16 @@ pub fn confine_launcher(program: &Path, directory: &Path) -> std::io::Result<()>
     Ok(())
 }
 
+/// Limits the private `memory` of this process in bytes, and its CPU time, after which it gets SIGXCPU. For a child that
+/// only computes, in any [`Mode`]. It also gives up its privileges where it can, and then ends with its parent.
+///
+/// # Errors
+/// When the kernel rejects a limit.
+pub fn limit(memory: u64, cpu_seconds: u64) -> std::io::Result<()> {
+    let _ = privileges::drop_all();
+    Ok(limits::set_for_computation(memory, cpu_seconds)?)
+}
+
 /// Ignores the signals that ask a server to stop. Terminals and service managers send them to all of
 /// its processes, and a server that stops has its workers finish what they do: a worker that ended
 /// would make that the render's failure.

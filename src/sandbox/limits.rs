@@ -39,6 +39,17 @@ pub(super) fn set(policy: &Policy) -> Result<String, String> {
     Ok(details.join(", "))
 }
 
+/// Sets those of a process that only computes.
+pub(super) fn set_for_computation(memory: u64, cpu_seconds: u64) -> rustix::io::Result<()> {
+    lower(Resource::Core, 0)?;
+    lower(Resource::Data, memory)?;
+    // The hard limit sends SIGKILL, like the OOM killer. The soft one precedes it with a signal of its own.
+    lower(Resource::Cpu, cpu_seconds + 1)?;
+    let limit = getrlimit(Resource::Cpu);
+    let current = limit.current.map(|seconds| seconds.min(cpu_seconds));
+    setrlimit(Resource::Cpu, Rlimit { current, ..limit })
+}
+
 /// Sets a limit for good, unless a tighter one is there already.
 fn lower(resource: Resource, most: u64) -> rustix::io::Result<()> {
     let before = getrlimit(resource);

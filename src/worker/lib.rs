@@ -8,6 +8,7 @@
 //! - `tools`, `prepare`, `segment`, `audio`, `finish`, `ingest`: what it does, one file or directory a task kind.
 //! - [`sandbox`]: what that process takes away from itself first.
 //! - [`program`]: which file worker processes are started from.
+//! - [`workbook`]: the child process that converts an Excel workbook, for the edge and the CLI.
 //! - [`fingerprint`]: what the output of a node depends on; `golden`: the render that shows it.
 
 mod audio;
@@ -58,6 +59,7 @@ mod test_clip;
 mod tests;
 mod tools;
 mod trial;
+pub mod workbook;
 mod wrong_kind;
 
 use framelane_media as media;

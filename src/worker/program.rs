@@ -7,12 +7,14 @@
 //! the same inode after a rename over the path and after an unlink, it cannot be written to while
 //! the program runs, and there is no moment between the server's start and its opening.
 
-use std::os::unix::process::{CommandExt, ExitStatusExt as _};
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+use tokio::process::Command;
 
 /// The file of the process that opens or executes it. Between `fork` and `exec` a child still has
 /// its parent's, so that executing it starts the parent's program again.
@@ -35,8 +37,30 @@ pub enum AskError {
     Failed(String),
 }
 
-/// Starts `program worker FLAG` with `environment` and nothing else of this process's, and reads
-/// its stdout as JSON. A process that has not ended within `patience` is killed.
+/// `program worker FLAG`, with `environment` and nothing else of this process's. Dropping its child kills it.
+pub(super) fn command(program: &Path, flag: &str, environment: Vec<(String, String)>) -> Command {
+    let mut command = Command::new(program);
+    command
+        .arg0(NAME)
+        .args(["worker", flag])
+        .env_clear()
+        .envs(environment)
+        .kill_on_drop(true);
+    command
+}
+
+/// Reads at most `max` bytes of a child's output, and closes the pipe.
+pub(super) async fn bounded(pipe: Option<impl AsyncRead + Unpin>, max: u64) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    if let Some(pipe) = pipe {
+        // What came before an error is all there is.
+        let _ = pipe.take(max).read_to_end(&mut bytes).await;
+    }
+    bytes
+}
+
+/// Starts a [`command`], and reads its stdout as JSON.
+/// A process that has not ended within `patience` is killed.
 ///
 /// # Errors
 /// [`AskError`]; its words are the process's own where it gave some on stderr.
@@ -46,15 +70,8 @@ pub(super) async fn ask<T: DeserializeOwned>(
     environment: Vec<(String, String)>,
     patience: Duration,
 ) -> Result<T, AskError> {
-    let mut command = std::process::Command::new(program);
-    command
-        .arg0(NAME)
-        .args(["worker", flag])
-        .env_clear()
-        .envs(environment)
-        .stdin(Stdio::null());
-    let answer = tokio::process::Command::from(command)
-        .kill_on_drop(true)
+    let answer = command(program, flag, environment)
+        .stdin(Stdio::null())
         .output();
     let answer = tokio::time::timeout(patience, answer)
         .await

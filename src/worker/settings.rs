@@ -126,8 +126,7 @@ impl WorkerSettings {
     /// the list of plugins behind.
     pub fn environment(&self) -> Vec<(String, String)> {
         let json = serde_json::to_string(self).unwrap_or_default();
-        let mut variables: Vec<_> = std::env::vars_os()
-            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        let mut variables: Vec<_> = own_variables()
             .filter(|(name, _)| is_inherited(name) || self.is_needed_by_codecs(name))
             .collect();
         variables.push((VARIABLE.to_owned(), json));
@@ -263,6 +262,18 @@ impl WorkerSettings {
                 .collect(),
         }
     }
+}
+
+fn own_variables() -> impl Iterator<Item = (String, String)> {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+}
+
+/// The variables of this process that every child gets. They hold no secrets.
+pub(super) fn inherited_variables() -> Vec<(String, String)> {
+    own_variables()
+        .filter(|(name, _)| is_inherited(name))
+        .collect()
 }
 
 fn is_inherited(name: &str) -> bool {

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use actors::ports::Coordinator as _;
-use axum::http::Request;
 use cluster::model::Level;
 use framelane::store::{ObjectStore as _, keys};
 use proptest::prelude::*;
@@ -317,25 +316,4 @@ async fn a_dry_run_numbers_the_other_row_of_a_finding() {
     let skipped = &world.post("/v1/batches", &body).await.json()["invalid_rows"];
     assert_eq!(skipped[0]["errors"][0]["other_row"], 2, "{skipped}");
     assert_eq!(skipped[1]["errors"][0].get("other_row"), None, "{skipped}");
-}
-
-#[tokio::test]
-async fn a_workbook_becomes_csv_or_an_error_that_names_the_field() {
-    let world = World::new();
-    let workbook = include_bytes!("../fixtures/people.xlsx").as_slice();
-    let convert = async |query: &str, bytes: &'static [u8]| {
-        let request = Request::post(format!("/v1/workbooks/csv{query}"))
-            .header("content-type", "application/octet-stream");
-        world.send(request.body(bytes.into()).unwrap()).await
-    };
-    assert_eq!(convert("", workbook).await.bytes, "name\nAna\nBo\n");
-    assert_eq!(convert("?sheet=Late", workbook).await.bytes, "name\nCy\n");
-    let unknown = convert("?sheet=Early", workbook).await;
-    assert_has(&unknown, 422, r#""path":"sheet""#);
-    assert_has(&unknown, 422, "People");
-    assert_has(
-        &convert("", &workbook[..900]).await,
-        422,
-        r#""path":"body""#,
-    );
 }

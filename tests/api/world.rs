@@ -36,6 +36,7 @@ use tower::ServiceExt;
 use super::log::Log;
 use super::memory_store::MemoryStore;
 use super::work::NODE;
+use super::workbooks::Conversions;
 
 /// When the clock starts: 2026-01-01T00:00:00Z.
 pub(crate) const START: u64 = 1_767_225_600_000;
@@ -46,6 +47,7 @@ pub(crate) struct World {
     pub(crate) coordinator: Arc<Log>,
     pub(crate) store: Arc<MemoryStore>,
     pub(crate) observer: Arc<Sights>,
+    pub(crate) conversions: Arc<Conversions>,
     pub(crate) clock: Arc<StillClock>,
     pub(crate) draining: CancellationToken,
     pub(crate) edge: Edge,
@@ -157,11 +159,13 @@ impl World {
             |peer| Arc::clone(&peer.coordinator),
         );
         let observer = Arc::new(Sights::default());
+        let conversions = Arc::new(Conversions::default());
         let draining = CancellationToken::new();
         let edge = Edge::new(Parts {
             coordinator: coordinator.clone(),
             observer: observer.clone(),
             previewer: Arc::new(NoPreviews),
+            workbooks: conversions.clone(),
             store: store.clone(),
             clock: clock.clone(),
             config,
@@ -195,6 +199,7 @@ impl World {
             coordinator,
             store,
             observer,
+            conversions,
             clock,
             draining,
             edge,

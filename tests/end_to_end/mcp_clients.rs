@@ -10,6 +10,7 @@ use tokio::process::Command;
 
 use crate::support::clips::ffmpeg;
 use crate::support::server::{cli, node, shared_turn};
+use crate::support::workbooks::Workbook;
 
 fn message(method: &str, params: &Value) -> String {
     json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).to_string() + "\n"
@@ -142,6 +143,18 @@ async fn stdio_shows_a_transparent_gif_at_home_and_cleans_up_on_sigterm() -> Res
         2,
         "{batch}"
     );
+    std::fs::write(
+        turn.bench.file("large.xlsx"),
+        Workbook::with_long_path().bytes(),
+    )?;
+    let arguments = json!({"project_id": text(&saved)?["id"], "rows_file": "~/large.xlsx"});
+    let rejected = call(
+        "tools/call",
+        json!({"name": "render_project", "arguments": arguments}),
+    )
+    .await?;
+    let message = rejected["content"][0]["text"].to_string();
+    assert!(message.contains("256 MiB of memory"), "{rejected}");
 
     assert_ne!(temporary.path().read_dir()?.count(), 0);
     Command::new("sh")

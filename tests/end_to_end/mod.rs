@@ -85,5 +85,6 @@ mod verdicts;
 mod waiting;
 mod webhooks;
 mod window;
+mod workbooks;
 mod workspaces;
 mod workspaces_cli;

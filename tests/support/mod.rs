@@ -7,6 +7,7 @@ pub mod footage;
 pub mod golden;
 pub mod server;
 pub mod skip;
+pub mod workbooks;
 pub mod zip;
 
 /// The root of the repository.

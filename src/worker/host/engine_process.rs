@@ -5,12 +5,11 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use cluster::model::process_cpu_time;
-use tokio::io::{
-    AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader,
-};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::Child;
 use tokio::task::JoinHandle;
 
+use crate::program::bounded;
 use crate::settings::NO_TELEMETRY;
 
 /// For one chunk: the largest model on a slow core takes some minutes.
@@ -146,15 +145,6 @@ impl Engine {
             }
         }
     }
-}
-
-async fn bounded(pipe: Option<impl AsyncRead + Unpin>, max: u64) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    if let Some(pipe) = pipe {
-        // What came before an error is all there is.
-        let _ = pipe.take(max).read_to_end(&mut bytes).await;
-    }
-    bytes
 }
 
 #[cfg(test)]

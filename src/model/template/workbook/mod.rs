@@ -1,7 +1,6 @@
 //! Converts a sheet of an Excel workbook to CSV, so that all tables are read in one way.
 
 mod formats;
-mod inflation;
 #[cfg(test)]
 mod tests;
 
@@ -9,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
+use serde::{Deserialize, Serialize};
 
 use self::formats::Format;
 use super::csv_records::column_letters;
@@ -16,8 +16,6 @@ use super::mapping::listed;
 
 /// The limit of a batch's body.
 const MAX_CSV_BYTES: usize = 16 << 20;
-/// Each is read, and several may name one large part.
-const MAX_EMPTY_SHEETS: usize = 20;
 const ZIP: &[u8] = b"PK\x03\x04";
 /// The container of `.xls` files, and of encrypted workbooks.
 const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
@@ -25,8 +23,7 @@ const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
 type Workbook<'a> = Xlsx<Cursor<&'a [u8]>>;
 
 /// Why a workbook cannot be converted.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
+#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum WorkbookError {
     /// It exceeds a limit.
     #[error("{0}; split the workbook, or export the sheet as CSV")]
@@ -42,10 +39,14 @@ pub enum WorkbookError {
     /// It is no readable `.xlsx` file, or has no values.
     #[error("{0}")]
     Invalid(String),
+    /// The process that converts it failed, through no fault of the file.
+    #[error("failed to run the workbook converter: {0}")]
+    Process(String),
 }
 
 impl WorkbookError {
-    fn unreadable(cause: impl std::fmt::Display) -> Self {
+    /// A file that the parser rejects with `cause`.
+    pub fn unreadable(cause: impl std::fmt::Display) -> Self {
         let cause = cause.to_string();
         Self::Invalid(format!(
             "the file is not a readable .xlsx workbook ({cause:.200}); save it as .xlsx or CSV"
@@ -60,8 +61,7 @@ impl From<XlsxError> for WorkbookError {
 }
 
 /// One sheet as CSV.
-#[derive(Debug)]
-#[non_exhaustive]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct SheetCsv {
     /// Each row is on the record that has its number in the sheet.
     pub text: String,
@@ -78,6 +78,8 @@ pub fn is_workbook(bytes: &[u8]) -> bool {
 
 /// Converts the sheet named `sheet`, or else the first visible one with data.
 ///
+/// A file of a few KiB can take any amount of memory and time, so call this only in a child process with limits.
+///
 /// # Errors
 /// See [`WorkbookError`].
 pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, WorkbookError> {
@@ -86,7 +88,6 @@ pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, Wo
             "it is an .xls file, or has a password",
         ));
     }
-    inflation::check(bytes)?;
     let mut workbook = Xlsx::new(Cursor::new(bytes))?;
     let sheets = workbook
         .sheets_metadata()
@@ -105,7 +106,7 @@ pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, Wo
                 known: listed(&all),
             })?)
         }
-        None => &visible[..visible.len().min(MAX_EMPTY_SHEETS)],
+        None => &visible[..],
     };
     for name in candidates {
         let text = convert(&mut workbook, name)?;

@@ -173,31 +173,17 @@ fn the_first_visible_sheet_with_data_is_the_default() {
 }
 
 #[test]
-fn what_would_exhaust_memory_is_rejected() {
+fn a_sheet_that_is_too_large_as_csv_is_rejected() {
     let long = format!("<si><t>{}</t></si>", "a".repeat(1 << 20));
     let far = joined(
         (1..2000).map(|row| format!(r#"<row r="{row}"><c r="XFD{row}"><v>1</v></c></row>"#)),
     );
-    for (rows, strings, expected) in [
-        (
-            " ".repeat(64 << 20),
-            String::new(),
-            "64 MiB when it is unzipped",
-        ),
-        (
-            String::new(),
-            "<si><t/></si>".repeat(1 << 20),
-            "sharedstrings.xml exceeds",
-        ),
-        (
-            r#"<row><c t="s"><v>0</v></c></row>"#.repeat(17),
-            long,
-            "16 MiB as CSV",
-        ),
-        (far, String::new(), "16 MiB as CSV"),
+    for (rows, strings) in [
+        (r#"<row><c t="s"><v>0</v></c></row>"#.repeat(17), long),
+        (far, String::new()),
     ] {
         let found = outcome(&workbook(&[(r#"name="A""#, &rows)], &strings), None);
-        assert!(found.contains(expected), "{found:.200}");
+        assert!(found.contains("16 MiB as CSV"), "{found:.200}");
     }
 }
 

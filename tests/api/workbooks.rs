@@ -1,0 +1,136 @@
+//! `POST /v1/workbooks/csv`, with the real child process.
+#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use axum::http::Request;
+use framelane::edge::WorkbookConverter;
+use framelane::roles::edge::ChildConverter;
+use framelane::worker::workbook::Converter;
+use framelane_model::template::{SheetCsv, WorkbookError};
+use futures::future::{BoxFuture, join_all};
+
+use super::projects::assert_has;
+use super::world::{Answer, World};
+use crate::support::binary::binary;
+use crate::support::workbooks::Workbook;
+
+const PEOPLE: &[u8] = include_bytes!("../fixtures/people.xlsx");
+
+/// The real converter, which also counts its concurrent processes.
+#[derive(Default)]
+pub(crate) struct Conversions {
+    running: AtomicUsize,
+    peak: AtomicUsize,
+}
+
+impl WorkbookConverter for Conversions {
+    fn to_csv<'a>(
+        &'a self,
+        file: &'a [u8],
+        sheet: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<SheetCsv, WorkbookError>> {
+        Box::pin(async move {
+            let running = self.running.fetch_add(1, Ordering::Relaxed) + 1;
+            self.peak.fetch_max(running, Ordering::Relaxed);
+            let converter = ChildConverter(Converter::new(binary()));
+            let conversion = converter.to_csv(file, sheet).await;
+            self.running.fetch_sub(1, Ordering::Relaxed);
+            conversion
+        })
+    }
+}
+
+async fn convert(world: &World, key: &str, query: &str, file: &[u8]) -> Answer {
+    let request = Request::post(format!("/v1/workbooks/csv{query}"))
+        .header("authorization", format!("Bearer {key}"))
+        .header("content-type", "application/octet-stream");
+    world
+        .send(request.body(file.to_vec().into()).unwrap())
+        .await
+}
+
+#[tokio::test]
+async fn a_workbook_becomes_csv_or_an_error_that_names_the_field() {
+    let world = World::new();
+    let key = world.key(Some("a"));
+    let convert = async |query, file| convert(&world, &key, query, file).await;
+    assert_eq!(convert("", PEOPLE).await.bytes, "name\nAna\nBo\n");
+    assert_eq!(convert("?sheet=Late", PEOPLE).await.bytes, "name\nCy\n");
+    let unknown = convert("?sheet=Early%0A%00", PEOPLE).await;
+    assert_has(&unknown, 422, r#""path":"sheet""#);
+    assert_has(&unknown, 422, "People");
+    assert_has(&convert("", &PEOPLE[..900]).await, 422, r#""path":"body""#);
+}
+
+#[tokio::test]
+async fn a_small_workbook_that_exhausts_memory_is_rejected() {
+    let world = World::new();
+    let key = world.key(Some("a"));
+    let long_format = Workbook {
+        styles: 5_000,
+        format: format!("d;{}<", "0".repeat(97)).repeat(1_000),
+        ..Workbook::default()
+    };
+    let renamed_part = Workbook {
+        part: "book.xml",
+        sheets: 300_000,
+        target: "a".repeat(4_000),
+        ..Workbook::default()
+    };
+    for workbook in [Workbook::with_long_path(), long_format, renamed_part] {
+        let response = convert(&world, &key, "", &workbook.bytes()).await;
+        assert_has(&response, 422, "limit_exceeded");
+        assert_has(&response, 422, "exceeds the limit of 256 MiB of memory");
+    }
+}
+
+#[tokio::test]
+async fn sheets_that_name_one_large_part_are_stopped_at_the_time_limit() {
+    let workbook = Workbook {
+        sheets: 20,
+        rows: "<row/>".repeat(10_000_000),
+        ..Workbook::default()
+    };
+    let converter = Converter {
+        cpu_seconds: 1,
+        ..Converter::new(binary())
+    };
+    let error = converter.to_csv(&workbook.bytes(), None).await.unwrap_err();
+    assert!(matches!(error, WorkbookError::TooLarge(_)), "{error}");
+    assert!(error.to_string().contains("1 s of CPU time"), "{error}");
+}
+
+#[tokio::test]
+async fn a_sheet_near_the_limit_of_its_csv_is_converted() {
+    let world = World::new();
+    let cell = "a".repeat(1_000);
+    let row = format!(r#"<row><c t="inlineStr"><is><t>{cell}</t></is></c></row>"#);
+    let workbook = Workbook {
+        rows: row.repeat(16_000),
+        ..Workbook::default()
+    };
+    let response = convert(&world, &world.key(Some("a")), "", &workbook.bytes()).await;
+    assert_eq!(response.status, 200);
+    assert!(response.bytes == format!("{cell}\n").repeat(16_000));
+}
+
+#[tokio::test]
+async fn a_workspace_has_one_conversion_at_a_time_and_a_server_two() {
+    for (workspaces, peak) in [(["a", "a", "a"], 1), (["a", "b", "c"], 2)] {
+        let world = World::new();
+        let keys = workspaces.map(|workspace| world.key(Some(workspace)));
+        for response in join_all(keys.iter().map(|key| convert(&world, key, "", PEOPLE))).await {
+            assert_eq!(response.status, 200);
+        }
+        assert_eq!(world.conversions.peak.load(Ordering::Relaxed), peak);
+    }
+}
+
+#[tokio::test]
+async fn a_converter_that_does_not_work_is_no_fault_of_the_file() {
+    for program in ["/nonexistent", "/bin/false", "/bin/true"] {
+        let error = Converter::new(program).to_csv(PEOPLE, None).await;
+        assert!(matches!(error, Err(WorkbookError::Process(_))), "{error:?}");
+    }
+}
