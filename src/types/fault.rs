@@ -68,6 +68,13 @@ impl Failure {
             || self.message.contains("render.worker_memory")
             || self.message.ends_with("signal 9")
     }
+
+    /// Whether the worker that has reported it must be replaced. A codec that fails may never free its memory.
+    pub fn spoils_worker(&self) -> bool {
+        // Such a limit is checked before anything is allocated.
+        let is_checked_limit = self.permanent && self.code == "limit_exceeded";
+        self.code == "engine_error" || self.is_of_memory() && !is_checked_limit
+    }
 }
 
 #[cfg(test)]

@@ -220,6 +220,12 @@ pub(super) fn of_io(error: &std::io::Error) -> Failure {
     if is_full(error) {
         return no_space();
     }
+    // A read that cannot allocate its buffer is no fault of the node's disk.
+    if error.kind() == std::io::ErrorKind::OutOfMemory {
+        let message =
+            format!("failed to read or write a file: {error}; raise render.worker_memory");
+        return engine(message);
+    }
     passing(
         "storage_unavailable",
         format!("scratch file I/O failed: {error}"),

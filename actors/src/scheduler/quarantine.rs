@@ -4,6 +4,8 @@
 //! another node has done the same task, and a node is quarantined when that has happened in three
 //! jobs within ten minutes. A lost graphics device is enough by itself. Transfers do not count: they
 //! depend on servers elsewhere, which may answer one moment and not the next.
+//! Nor does a lack of memory: a render that needs nearly all of a worker's fails on some healthy
+//! nodes and succeeds on others.
 //!
 //! What cannot be stored counts differently, because the store fails all nodes at once: a node is at fault
 //! that cannot store what it makes of three jobs, one after the other, while others can store something
@@ -100,6 +102,10 @@ impl Evidence {
             return;
         }
         if let Err(failure) = &report.result {
+            // A software device fails for memory too.
+            if failure.is_of_memory() {
+                return;
+            }
             // Older nodes report a lost device only in the message.
             if failure.is_of_device() || failure.message.starts_with(LOST_DEVICE) {
                 self.nodes.entry(node).or_default().lost_device = Some(now);
@@ -119,8 +125,8 @@ impl Evidence {
         let job = state.jobs.get(&report.task.job);
         let task = job.and_then(|job| job.tasks.get(&report.task.kind));
         for (attempt, at, outcome) in task.iter().flat_map(|task| &task.history) {
-            let is_failure =
-                matches!(outcome, AttemptOutcome::Failed(one) if is_of_node(one, report.task.kind));
+            let is_failure = matches!(outcome, AttemptOutcome::Failed(one)
+                if is_of_node(one, report.task.kind) && !one.is_of_memory());
             if !is_failure || attempt.node == node || attempt.generation != report.generation {
                 continue;
             }

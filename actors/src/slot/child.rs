@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Builder};
 use std::time::{Duration, Instant};
 
-use cluster::model::JobId;
+use cluster::model::{Failure, JobId};
 use tokio::sync::watch;
 
 use super::backlog::{Backlog, Credit};
@@ -202,6 +202,16 @@ impl Worker {
             Ok(exhaustion) => exhaustion.message().to_owned(),
             Err(_) if is_killed_by_another => OOM_KILLED.to_owned(),
             Err(_) => describe(status),
+        }
+    }
+
+    /// Kills and reaps a child that has reported `failure`. Adds the cause if only its stderr has named it.
+    pub(super) fn retire(self, failure: &mut Failure) {
+        self.kill.reap(Duration::ZERO);
+        if !failure.is_of_memory()
+            && let Ok(exhaustion) = self.exhaustion.recv_timeout(EXIT_GRACE)
+        {
+            failure.message += &format!("; {}", exhaustion.message());
         }
     }
 

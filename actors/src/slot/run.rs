@@ -299,7 +299,13 @@ impl Slot {
                         output,
                         body,
                     }),
-                    Observed::Failed { output, failure } => {
+                    Observed::Failed {
+                        output,
+                        mut failure,
+                    } => {
+                        if let Some(worker) = self.worker.take_if(|_| failure.spoils_worker()) {
+                            worker.retire(&mut failure);
+                        }
                         return Err(SlotEvent::Failed {
                             run: order.run,
                             output,

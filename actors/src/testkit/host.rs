@@ -57,7 +57,7 @@ impl FakeHost {
         })
     }
 
-    /// Adds a trick to the first order for `kind`: `die`, `hang`, `slow`, `fail`.
+    /// Adds a trick to the first order for `kind`: `die`, `hang`, `slow`, `fail`, `leak`.
     pub fn trick(&self, kind: TaskKind, trick: &str) {
         lock(&self.tricks).push((kind, trick.to_owned()));
     }

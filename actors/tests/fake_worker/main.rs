@@ -35,20 +35,21 @@ fn main() {
         std::process::exit(0);
     });
     send(&FromWorker::Ready { version });
+    let mut is_broken = start == "broken";
     while let Ok(message) = orders.recv() {
         if let ToWorker::Run { order } = message {
-            if start == "broken" {
+            if is_broken {
                 let failure = failure("this machine is broken", false);
                 send(&FromWorker::Failed { output: 0, failure });
             } else {
-                run(&String::from_utf8_lossy(&order), &orders);
+                run(&String::from_utf8_lossy(&order), &orders, &mut is_broken);
             }
             send(&FromWorker::Ready { version });
         }
     }
 }
 
-fn run(order: &str, orders: &Receiver<ToWorker>) {
+fn run(order: &str, orders: &Receiver<ToWorker>, is_broken: &mut bool) {
     let mut end = u32::MAX;
     for (output, line) in (0u32..).zip(order.lines()) {
         let mut fields = line.split(' ');
@@ -72,6 +73,14 @@ fn run(order: &str, orders: &Receiver<ToWorker>) {
                 "fail" if frame * 2 >= frames => {
                     let failure = failure("ordered to fail", true);
                     send(&FromWorker::Failed { output, failure });
+                    return;
+                }
+                // As x264 does: the reason is only on stderr, and the memory is never freed.
+                "leak" => {
+                    let _ = writeln!(io::stderr(), "x264 [error]: malloc of size 9 failed");
+                    let failure = failure("the encoder failed", false);
+                    send(&FromWorker::Failed { output, failure });
+                    *is_broken = true;
                     return;
                 }
                 _ => {}

@@ -2,7 +2,8 @@
 
 use std::process::Command as Process;
 
-use actors::testkit::{FakeCoordinator, FakeHost};
+use actors::ports::Coordinator as _;
+use actors::testkit::{FakeCoordinator, FakeHost, new_import};
 use cluster::command::Command;
 use cluster::model::{JobStatus, TaskKind};
 
@@ -99,6 +100,31 @@ async fn a_worker_that_dies_or_stalls_is_replaced_and_the_job_completes() {
         );
         tree.stop().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_worker_that_reports_an_engine_error_gets_no_further_task() {
+    use TaskKind::{Audio, Ingest, Join, Prepare, Segment};
+    let tree = Tree::start(1, 1, 3, true).await;
+    let kinds = [Prepare, Segment(0), Audio, Join, Ingest];
+    for kind in kinds {
+        tree.host.trick(kind, "leak");
+    }
+    let ended = tree.ended(tree.submit(1)).await;
+    assert_eq!(ended.status, JobStatus::Completed, "{:?}", ended.error);
+    let import = new_import(2, "w");
+    let asset = import.asset;
+    tree.coordinator.apply(Command::CreateAsset(import));
+    tree.until("the import is probed", |tree| {
+        tree.coordinator.state().assets[&asset].ingested.is_some()
+    })
+    .await;
+    for kind in kinds {
+        let reason = failure(&tree, kind).unwrap();
+        let expected = "the encoder failed; worker reached its memory limit";
+        assert!(reason.starts_with(expected), "{kind:?}: {reason}");
+    }
+    tree.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@
 //! it. Before it reads its first order it gives up
 //! whatever it does not need ([`sandbox`]).
 
+mod crashes;
 mod run;
 mod serve;
 #[cfg(target_env = "gnu")]
@@ -73,6 +74,7 @@ fn try_run(mut before: impl FnMut(&[u8])) -> anyhow::Result<()> {
     {
         anyhow::bail!(failure.message);
     }
+    crashes::watch();
     confined.seal()?;
     let _expiry = tools.caches.start_expiry(crate::caches::MAX_IDLE)?;
     serve(

@@ -78,6 +78,7 @@ where
             Ok(Ok(())) => wire.send(&FromWorker::Finished)?,
             Ok(Err(failure)) => wire.send(&FromWorker::Failed { output, failure })?,
             Err(panic) => {
+                super::crashes::report_exhaustion();
                 let failure =
                     failure::engine(format!("the worker panicked: {}", panic_message(&*panic)));
                 wire.send(&FromWorker::Failed { output, failure })?;

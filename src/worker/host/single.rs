@@ -146,7 +146,12 @@ impl Thread {
                     let answer = self.carry_out(job.order, || {
                         job.contention.is_contended() || job.answer.is_closed()
                     });
-                    if answer.is_err() {
+                    let is_reusable = match &answer {
+                        Ok(Ok(_)) => true,
+                        Ok(Err(failure)) => !failure.spoils_worker(),
+                        Err(_) => false,
+                    };
+                    if !is_reusable {
                         self.end();
                     }
                     let answer =
@@ -227,5 +232,50 @@ impl Thread {
             stdin,
             stdout: BufReader::new(stdout),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::turns::Turns;
+    use super::*;
+
+    #[tokio::test]
+    async fn the_worker_is_replaced_after_a_failure_of_memory_or_of_the_engine() {
+        let source = |message| failure::permanent("invalid_source", message, None);
+        let limit = failure::permanent("limit_exceeded", "raise render.worker_memory", None);
+        let allocation = failure::of_io(&io::ErrorKind::OutOfMemory.into());
+        for (failure, is_replaced) in [
+            (failure::engine("the encoder failed"), true),
+            (source("raise render.worker_memory"), true),
+            (allocation, true),
+            (source("it has no video track"), false),
+            (limit, false),
+        ] {
+            // Each process fails its first order, and finishes its second.
+            let mut replies = tempfile::NamedTempFile::new().unwrap();
+            let failed = FromWorker::Failed {
+                output: 0,
+                failure: failure.clone(),
+            };
+            write_message(&mut replies, &failed).unwrap();
+            write_message(&mut replies, &FromWorker::Finished).unwrap();
+            let command = WorkerCommand {
+                program: "/bin/sh".into(),
+                args: vec![
+                    "-c".to_owned(),
+                    format!("cat {}; cat >/dev/null", replies.path().display()),
+                ],
+                envs: crate::settings::inherited_variables(),
+            };
+            let worker = SingleWorker::new(command, 0).unwrap();
+            let turns = Turns::default();
+            for is_first in [true, false] {
+                let (_turn, contention) = turns.worker().await;
+                let answer = worker.carry_out(Vec::new(), contention, IDLE).await;
+                let expected = (is_first || is_replaced).then_some(&failure);
+                assert_eq!(answer.as_ref().err(), expected, "{failure:?}");
+            }
+        }
     }
 }

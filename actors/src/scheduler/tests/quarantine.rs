@@ -82,10 +82,17 @@ fn a_node_is_quarantined_for_what_others_then_do() {
         ..broken("nothing can be stored")
     };
     let crash = || broken("worker exited: signal 6");
+    let exhausted = || broken("worker reached its memory limit; raise render.worker_memory");
+    let exhausted_device = Failure {
+        path: Some(Failure::DEVICE.to_owned()),
+        ..exhausted()
+    };
     // Jobs that fail on node 1, how, on how many other nodes too, and minutes between them.
     let cases = [
         ("three jobs", 3, crash(), 0, 0, Some(1)),
         ("two jobs", 2, crash(), 0, 0, None),
+        ("a render's memory", 5, exhausted(), 0, 0, None),
+        ("its memory on a device", 5, exhausted_device, 0, 0, None),
         ("poison", 5, crash(), 2, 0, None),
         ("a full store", 5, unstored(Failure::NO_SPACE), 2, 0, None),
         (
