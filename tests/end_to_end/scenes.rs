@@ -347,7 +347,7 @@ async fn a_redaction_goes_through_a_push_or_fails_its_render() -> Result<()> {
     let id = client.make("/v1/renders", &open).await?;
     let error = client.ended(&id, TIMEOUT).await?["error"].take();
     assert_eq!(
-        [&error["code"], &error["path"]],
+        [&error["code"], &error["details"][0]["path"]],
         ["redaction_uncovered", "elements[2]"]
     );
 

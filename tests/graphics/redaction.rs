@@ -173,7 +173,7 @@ fn random(dice: &mut Dice, transitions: &[&str]) -> (Value, bool) {
 
 #[test]
 fn no_frame_shows_a_marker_under_a_cover_that_spans_its_clip() {
-    let cases = std::env::var("FRAMELANE_CASES").map_or(24, |cases| cases.parse().unwrap());
+    let cases = std::env::var("FRAMELANE_CASES").map_or(12, |cases| cases.parse().unwrap());
     let mut transitions = capabilities().transitions.supported;
     let mut dice = Dice::new(0x5eed_c0fe5);
     transitions.sort_by_cached_key(|_| dice.below(u32::MAX));

@@ -149,7 +149,7 @@ fn a_hidden_filter_that_cannot_move_fails() {
             Some("elements[1]"),
         ),
         (
-            json!([clip, scene(json!({}), &[blur.clone()])]),
+            json!([clip, scene(json!({}), std::slice::from_ref(&blur))]),
             Some("elements[1].elements[0]"),
         ),
         (json!([shot("b", 0.5, 3.0), stated, clip]), None),
@@ -190,7 +190,7 @@ fn what_starts_or_ends_with_a_clip_goes_through_its_transition() {
             "(a f > b)",
         ),
         (
-            vec![scene(json!({}), &[own.clone()])],
+            vec![scene(json!({}), std::slice::from_ref(&own))],
             "(a c > b)",
             "(a c > b)",
         ),
