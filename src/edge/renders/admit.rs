@@ -43,6 +43,8 @@ pub(crate) struct Checked {
     /// What it needs of render nodes, and its uploads and imports, each with a path.
     capabilities: BTreeMap<Capability, String>,
     assets: Vec<(AssetId, String)>,
+    /// What its render is known to fail for.
+    violations: Vec<Violation>,
     /// The sources that may be files of other renders.
     file_links: Vec<FileLink>,
     /// The request object to store.
@@ -124,11 +126,13 @@ impl Edge {
         task_type: Option<Label>,
     ) -> Result<Checked, ApiError> {
         let invalid = |violations| ApiError::validation(expanded.blame(violations));
+        let validated = self.validate(workspace, &expanded.json).map_err(invalid)?;
+        let violations = expanded.blame(validated.violations());
         let Validated {
             composition,
             warnings,
             ..
-        } = self.validate(workspace, &expanded.json).map_err(invalid)?;
+        } = validated;
         let prefix = self.destination_prefix(workspace, &composition);
         let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json));
         let request = RequestObject {
@@ -151,6 +155,7 @@ impl Edge {
             ),
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
+            violations,
             file_links: composition.source_urls().iter().filter_map(|used| FileLink::parse(&used.url)).collect(),
             task_type,
             bytes: match task_type {
@@ -201,6 +206,7 @@ pub(crate) async fn admit(
         has_subtitle_file,
         capabilities,
         assets,
+        violations,
         file_links,
         bytes,
         accepted,
@@ -208,6 +214,9 @@ pub(crate) async fn admit(
     } = request;
     // A row was accepted with its batch. Like any accepted render, it waits for a capable node.
     if origin.is_none_or(|origin| origin.batch.is_none()) {
+        if !violations.is_empty() {
+            return Err(ApiError::validation(violations));
+        }
         if let Some((bucket, _)) = &accepted.composition.destination {
             edge.ensure_isolated(bucket)
                 .map_err(|violation| ApiError::validation(vec![violation]))?;
