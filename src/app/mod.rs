@@ -3,6 +3,7 @@
 
 mod access;
 pub mod backup;
+mod deliveries;
 pub mod keys;
 mod raft_runtime;
 

@@ -93,8 +93,12 @@ pub(super) fn with_server<T>(
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
         let private = Api::new(&app.base_url(), Some(&app.make_key("default").await?))?;
+        let deliveries = app.finish_deliveries();
         let outcome = tokio::select! {
-            outcome = work(&private) => outcome,
+            outcome = async {
+                let outcome = work(&private).await?;
+                deliveries.await.map(|()| outcome)
+            } => outcome,
             _ = tokio::signal::ctrl_c() => Err(anyhow::anyhow!("interrupted")),
             _ = terminate.recv() => Err(anyhow::anyhow!("terminated")),
             reason = app.failed() => Err(anyhow::anyhow!(reason)),

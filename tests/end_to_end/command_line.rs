@@ -14,7 +14,7 @@ use tokio::process::Command;
 use super::observe::{TIMEOUT, time_limit};
 use crate::support::server::{node, shared_turn};
 
-fn framelane() -> Command {
+pub(super) fn framelane() -> Command {
     let mut command = Command::from(crate::support::server::cli());
     command.stdin(Stdio::null()).kill_on_drop(true);
     command
