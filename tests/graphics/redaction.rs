@@ -1,11 +1,13 @@
 //! No frame shows a marker under a cover. `FRAMELANE_CASES` sets the number of random compositions.
 
 use framelane::composition::capabilities;
+use framelane::render::Graph;
 use serde_json::{Value, json};
 
 use super::{frame, with};
 use crate::random::Dice;
-use crate::support::golden::{Pixels, drawn, staged_frames};
+use crate::support::backends::each_backend;
+use crate::support::golden::{Pixels, drawn, staged_at, staged_frames};
 
 /// Codes by which the marker may change a pixel. A filter spreads it to about 20, and it has 255.
 const TRACE: u8 = 48;
@@ -106,6 +108,17 @@ fn covers_look_as_in_a_scene_with_their_clip() {
                 pixels.bytes == frame(&nested, index).bytes,
                 "{name}, frame {index}"
             );
+            if index == 4 {
+                let (in_scenes, their_pictures) = staged_at(&nested, index);
+                each_backend(|backend| {
+                    let mut draw = |scene, pictures| {
+                        let graph = Graph::whole(scene, pictures);
+                        Pixels::of(&backend.draw(&graph, pictures).unwrap()).bytes
+                    };
+                    let expected = draw(&in_scenes, &their_pictures);
+                    assert!(draw(&scene, &pictures) == expected, "{name} on a backend");
+                });
+            }
         }
     }
 }
