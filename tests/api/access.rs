@@ -3,6 +3,7 @@
 
 use std::sync::atomic::Ordering;
 
+use actors::ports::Coordinator as _;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use cluster::command::Command;

@@ -1,5 +1,4 @@
 //! Failed deliveries to a destination: their event, their counts in a batch, and their retry.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use actors::ports::{Coordinator as _, WebhookSender as _};
 use cluster::model::{EventKind, Failure, JobId, Target};

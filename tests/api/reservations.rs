@@ -60,7 +60,10 @@ async fn uploads_announced_at_once_stay_within_the_quota() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_stored_request_counts_until_its_render_is_purged_or_its_record_expires() {
-    let world = slow(|config| config.quota.bytes = 1_000_000);
+    let world = slow(|config| {
+        config.quota.bytes = 1_000_000;
+        config.limits.body_bytes = 2 << 20;
+    });
     let text = json!({"type": "text", "text": "Hello ".repeat(1500), "duration": 1});
     let large = json!({"elements": vec![text; 200]});
     let usage = async || world.get("/v1/workspace/usage").await.json()["bytes_stored"].take();

@@ -137,7 +137,8 @@ async fn an_endpoint_is_made_read_listed_and_removed_and_its_secret_shown_once()
         .iter()
         .filter_map(Value::as_str)
         .collect();
-    assert_eq!(events.len(), 7);
+    assert_eq!(events.len(), 8);
+    assert!(events.contains(&"render.delivery_failed"));
     assert!(!events.contains(&"render.progress"), "that one is opt-in");
     let path = format!("/v1/webhooks/{}", made["id"].as_str().unwrap());
     let read = world.get(&path).await.json();

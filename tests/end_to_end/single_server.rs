@@ -172,6 +172,13 @@ async fn an_accepted_clock_expires_no_recent_file() -> Result<()> {
             last_day
         );
     }
+    // A longer step would need `--accept-clock`.
+    server.kill().await?;
+    clock.set("+145d")?;
+    server.start_again().await?;
+    let client = client.at(server.api()?);
+    upload(&client, "another").await?;
+    send(&client, "GET", &path, None).await?;
     server.kill().await?;
     clock.set("+160d")?;
     server.start_again().await?;
