@@ -102,7 +102,8 @@ fn a_state_is_written_in_the_shape_of_its_level() {
         (&World::of_level(Level(14)).state, 9),
         (&World::of_level(Level(15)).state, 10),
         (&World::of_level(Level(18)).state, 11),
-        (&new.state, 12),
+        (&World::of_level(Level(22)).state, 12),
+        (&new.state, 13),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);
