@@ -198,22 +198,27 @@ async fn outage(group: &Group, client: &mut Client) {
     MEMBERS.for_each(|id| group.crash(id));
     group.world.stay_off(HOURS_OFF);
     group.world.put_all_walls_right();
-    let ahead = last.millis_since(group.world.truth()).cast_signed();
+    let restart = group.world.truth();
     for id in MEMBERS {
         group.start(id).await;
     }
     let commit = async {
         loop {
             if let Some(reading) = client.propose().await {
-                return reading.lead();
+                return reading;
             }
         }
     };
     let what = tokio::select! {
         biased;
-        lead = commit => {
-            let is_right = (lead - ahead).abs() <= NEAR;
-            (!is_right).then(|| format!("is dated {lead} ms ahead, not {ahead}"))
+        reading = commit => {
+            // A log time that is ahead stands still during the election, and then runs at half rate.
+            let latest = last.plus_millis(reading.truth.millis_since(restart) / 2);
+            let least = last.millis_since(reading.truth).cast_signed();
+            let most = latest.millis_since(reading.truth).cast_signed();
+            let lead = reading.lead();
+            let is_right = (least - NEAR..=most + NEAR).contains(&lead);
+            (!is_right).then(|| format!("is dated {lead} ms ahead, not {least} to {most}"))
         }
         _ = watch(group, SETTLED_WITHIN, |_| false) => Some("is not answered".to_owned()),
     };
