@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 29;
+pub const VERSION: u32 = 30;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -90,7 +90,15 @@ mod tests {
             {"type": "video", "source_url": "http://a.example/v", "out_point": 1, "z_rotation": 5,
              "x": {"of": "i"}, "motion_blur": true, "keyframes": {"filter_blur": [{"time": 0, "value": 2}]}},
             {"type": "audio", "source_url": "http://a.example/a", "audio_track": "eng", "visible": false},
-            {"type": "audio", "source_url": "http://a.example/a", "audio_track": 0, "volume": 50},
+            {"type": "audio", "source_url": "http://a.example/a", "audio_track": 0, "volume": 50, "id": "a"},
+            {"type": "shape", "shape": "ellipse", "duration": 1, "backdrop_blur": 2, "z_index": 9,
+             "fill": "radial-gradient(red, blue)", "trim_keyframes": [{"time": 0, "end": 0.5}]},
+            {"type": "waveform", "audio_source": "a"},
+            {"type": "scene", "duration": 1, "effects": [{"type": "glitch", "keyframes": {"intensity": [{"time": 0, "value": 2}]}}],
+             "elements": [{"type": "box", "reflow": 0.2, "elements": [
+                {"type": "shape", "qr": "a", "width": 90, "height": 90},
+                {"type": "text", "counter": {"keyframes": {"value": [{"time": 0, "value": 2}]}}},
+            ]}]},
         ]});
         let film = with_sound(video(64, 36, frames(0, 30, 60)), 2);
         let sources = vec![picture(4, 4), film, sound(3)];
@@ -122,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                29,
-                "008f2e197ef982c50efe8417da649a005c104923a7cf540de5384f3751b036ef"
+                30,
+                "c49a0f53baf2a33a41e914d4fb8fa26286aa4edb8edbe9a767d23b55be36dff4"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

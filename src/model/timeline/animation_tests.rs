@@ -358,30 +358,6 @@ fn bad_groups_name_their_field() {
 }
 
 #[test]
-fn the_seed_of_a_scene_ignores_what_its_texts_inherit() {
-    let seeds = [20, 30].map(|size| {
-        let scene =
-            json!({"type": "scene", "duration": 1, "background_color": "red", "font_size": size});
-        let timeline = timeline(&json!({"elements": [scene]}), vec![]);
-        super::looks::identity(&timeline.composition.elements[0])
-    });
-    assert_eq!(seeds[0], seeds[1]);
-}
-
-#[test]
-fn the_seed_of_an_element_without_an_id_is_pinned() {
-    let body = json!({"elements": [{"type": "video", "source_url": "https://example.com/a", "noise": 50, "motion": [{"type": "fade"}]}, {"type": "text", "text": "a", "duration": 1}]});
-    let timeline = timeline(&body, vec![video(16, 9, frames(0, 30, 30))]);
-    let seeds: Vec<_> = timeline
-        .composition
-        .elements
-        .iter()
-        .map(super::looks::identity)
-        .collect();
-    assert_eq!(seeds, ["#5b3cfa4214fb061e", "#1c3e30ceeacded82"]);
-}
-
-#[test]
 fn a_stack_counts_text_padding_and_centres_an_omitted_coordinate() {
     // The test font has no width, so the background reaches 30 px beyond the left edge.
     let text = json!({"type": "text", "id": "b", "text": "b", "duration": 4, "width": 100, "background": true, "x_padding": 30});

@@ -1,11 +1,8 @@
 //! What is done to an element's picture before it is placed: colour adjustments, effects, a colour over it.
 
-use std::borrow::Cow;
-use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use shaders::catalogue::{Look, Program};
 use shaders::clock::Clock;
@@ -114,7 +111,7 @@ pub(super) fn passes(element: &Element, visual: &Visual, setting: &Setting) -> V
             passes.0.push(Pass::Table { amount });
         }
         let before = passes.0.clone();
-        let (ages, name) = (ages(element), LazyCell::new(|| identity(element)));
+        let ages = ages(element);
         for (index, effect) in look
             .effects
             .iter()
@@ -128,7 +125,7 @@ pub(super) fn passes(element: &Element, visual: &Visual, setting: &Setting) -> V
                 size: [shown.0 * detail, shown.1 * detail].map(f64::ceil),
                 clock: Clock {
                     time: time.ratio().into_raw(),
-                    seed: seed_of(&name, index, effect.kind.name),
+                    seed: seed(element, index, effect.kind.name),
                 },
                 frame_rate,
             };
@@ -195,88 +192,12 @@ fn key(settings: &ChromaSettings) -> Key {
     }
 }
 
-/// The element's id, or a digest of its fields.
-pub(super) fn identity(element: &Element) -> String {
-    let common = element.common();
-    common
-        .id
-        .clone()
-        .or_else(|| common.identity.clone())
-        .unwrap_or_else(|| {
-            // An element has the same noise in a scene as at the same time of a flat composition.
-            let mut element = Cow::Borrowed(element);
-            if common.parent.is_some() && common.relative_time.is_none() {
-                super::relative::move_to(element.to_mut(), common.time);
-            }
-            let mut fields = serde_json::to_value(&element.kind).unwrap_or_default();
-            keep_seeding_fields(&mut fields, "");
-            let digest = hex::encode(Sha256::digest(fields.to_string()));
-            format!("#{}", digest.get(..16).unwrap_or_default())
-        })
-}
-
-/// Drops the members after those that seed noise, so that adding a field changes no existing render.
-fn keep_seeding_fields(value: &mut Value, name: &str) {
-    const LATER_FIELDS: &[&str] = &[
-        "speech",
-        "script",
-        "markup",
-        "flex",
-        "may_be_image",
-        "hold",
-        "plays_once",
-        "handles",
-        "transcript_source",
-        "language",
-        "word_boost",
-        "follow",
-        "fill_rule",
-        "radial",
-        "primitive",
-        "points",
-        "qr",
-        "path_fit",
-        "backdrop_blur",
-        "backdrop_pixelate",
-        "letterbox",
-        "curve",
-        "strikethrough",
-    ];
-    let last = match name {
-        "common" => "visible",
-        "clip" | "motion" => "repeats",
-        "visual" => "motion",
-        "look" => "vignette",
-        "path" => "bounds",
-        "style" => "animation_preset",
-        "word_animation" => "words",
-        "Scene" => "look",
-        _ => "",
-    };
-    match value {
-        Value::Array(items) => items
-            .iter_mut()
-            .for_each(|item| keep_seeding_fields(item, name)),
-        Value::Object(members) => {
-            let mut is_past = false;
-            members.retain(|name, member| {
-                keep_seeding_fields(member, name);
-                let is_later = is_past || LATER_FIELDS.contains(&name.as_str());
-                let is_kept = !is_later || name == "spacing" && !member.is_null();
-                is_past |= name == last;
-                is_kept
-            });
-        }
-        _ => {}
-    }
-}
-
-/// What tells one use of noise from another: the element's name, or all that is asked of it, and the use.
+/// The seed of one use of noise by an element.
 pub(super) fn seed(element: &Element, index: impl Display, kind: &str) -> u32 {
-    seed_of(&identity(element), index, kind)
+    seed_of(&element.common().identity, index, kind)
 }
 
-/// [`seed`] for an [`identity`].
+/// [`seed`] for the identity of an element, or the ID of a group.
 pub(super) fn seed_of(name: &str, index: impl Display, kind: &str) -> u32 {
     let digest = Sha256::digest(format!("{name}\u{1f}{index}\u{1f}{kind}"));
     let first = digest.first_chunk::<4>().copied();

@@ -102,7 +102,7 @@ impl Timeline {
         let (width, height) = placement.size;
         let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, width, height]);
         Some(Moving {
-            identity: looks::identity(animated),
+            identity: animated.common().identity.clone(),
             width: right - left,
             height: bottom - top,
             motions: &visual.motion,

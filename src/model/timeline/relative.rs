@@ -24,7 +24,6 @@ impl Timeline {
             if matches!(resolved.kind, ElementKind::Image(_)) {
                 element.become_image();
             }
-            let identity = super::looks::identity(element);
             if element.has_relative_start() {
                 move_to(element, resolved.common().time);
             }
@@ -32,7 +31,6 @@ impl Timeline {
                 || element.scene().is_some()
                 || element.has_open_hold();
             let common = element.common_mut();
-            common.identity = Some(identity);
             if common.relative_duration.take().is_some() || is_open && common.duration.is_none() {
                 common.duration = resolved.common().duration;
             }

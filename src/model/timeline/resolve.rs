@@ -12,7 +12,7 @@ use super::ramp::Ramp;
 use super::span;
 use super::text_units;
 use super::{Caption, MediaInfo, Passage, Source};
-use super::{Groups, covers, hidden_filters, hold, looks};
+use super::{Groups, covers, hidden_filters, hold};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
@@ -166,11 +166,6 @@ impl Timeline {
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
         let mut timeline = Self::with_checked_sources(composition, sources)?;
-        let cache = measure.cache();
-        for element in &mut timeline.composition.elements {
-            element.common_mut().identity =
-                Some(cache.get(&element.kind, || looks::identity(element)));
-        }
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();

@@ -160,7 +160,7 @@ impl Timeline {
             progress: passage.progress(frame),
             clock: Clock {
                 time: seconds(frame.0 - passage.frames.start).ratio().into_raw(),
-                seed: looks::seed(from, looks::identity(to), asked.kind.name),
+                seed: looks::seed(from, &to.common().identity, asked.kind.name),
             },
             duration: seconds(passage.frames.count()).as_f64(),
             part,

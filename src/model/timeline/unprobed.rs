@@ -62,13 +62,6 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     for element in &mut assumed.elements {
         let time =
             is_timed || has_length(element) && !element.is_relative() && !element.has_open_hold();
-        if element
-            .visual()
-            .is_none_or(|visual| visual.motion.is_empty())
-        {
-            // It is costly to compute, and seeds nothing else that moves an element.
-            element.common_mut().identity.get_or_insert_default();
-        }
         let (bounds, opaque) = match &mut element.kind {
             ElementKind::Text(text) => (keeps_text(text, &mut budget), false),
             ElementKind::Video(video) => assume_full_box(

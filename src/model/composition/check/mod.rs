@@ -13,6 +13,7 @@ mod extras;
 mod flex;
 mod graphics;
 mod hosted;
+mod identity;
 mod late;
 mod markup;
 mod offset_path;
@@ -102,6 +103,7 @@ fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateF
     let mut composition = whole(given);
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, request);
+    identity::assign(&mut composition.elements);
     outlines::generate(&mut composition, request, report);
     scenes::check(&composition, report);
     flex::check(&composition, request, report);

@@ -128,12 +128,13 @@ object! {
         relative_time ["time"]: RelativeTime, optional = Relative(Nested::<RelativeTime>::NEW);
         /// A relative `duration`, until the timeline has resolved it.
         relative_duration ["duration"]: RelativeDuration, optional = Relative(EndOrShare);
-        /// What seeds its noise, once the timeline has pinned it.
-        identity: String, optional = Computed::<String>(None);
         /// The index of its scene.
         parent: usize, optional = Computed::<usize>(None);
         /// Its position in the request.
         path: String, optional = Computed::<String>(None);
+    } private {
+        /// What seeds its noise.
+        identity: String;
     }
 
     /// Trimming and playback of a video or audio source.
