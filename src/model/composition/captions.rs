@@ -90,7 +90,7 @@ impl TextStyle {
         if self.text_transform == TextTransform::None {
             return None;
         }
-        let locale = self.case_tag().and_then(parse_locale);
+        let locale = self.case_locale.as_deref().and_then(parse_locale);
         let mapper = CaseMapper::new();
         // The Greek rules drop the accents of Greek capitals, and equal the default for all other letters.
         let upper = |text: &str| {

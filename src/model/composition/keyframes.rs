@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use shaders::curves::bezier;
 
 use super::fields::object::Part;
+use super::time::MediaTime;
 use super::{CurveName, KeyTime, Rgba};
 
 /// An easing curve.
@@ -41,6 +42,28 @@ impl<T: PartialEq + Clone + std::fmt::Debug> Part for Keyframe<T> {
 
     fn build(given: Self) -> Option<Self> {
         Some(given)
+    }
+}
+
+/// The keyframes of one property, whatever the type of its values.
+pub(crate) trait Track {
+    /// Their times, from the element's start.
+    fn times(&self) -> Vec<MediaTime>;
+
+    /// Whether it is on its way from one value to another at `seconds`.
+    fn is_changing(&self, seconds: f64) -> bool;
+}
+
+impl<T: Copy + PartialEq> Track for Vec<Keyframe<T>> {
+    fn times(&self) -> Vec<MediaTime> {
+        self.iter().map(|key| key.at.time).collect()
+    }
+
+    fn is_changing(&self, seconds: f64) -> bool {
+        Keyframe::between(self, seconds).is_some_and(|between| {
+            let (from, to) = (&self[between.from], &self[between.to]);
+            from.value != to.value && to.at.easing != Curve::Named(CurveName::Hold)
+        })
     }
 }
 

@@ -22,6 +22,7 @@ mod pages;
 mod path_data;
 mod preview_scale;
 mod problem;
+pub(crate) mod sample;
 mod schema;
 mod source_use;
 pub mod time;
@@ -29,7 +30,6 @@ pub(crate) mod timing_order;
 mod values;
 mod warning_codes;
 pub(crate) mod writing;
-mod writing_tag;
 
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
@@ -40,10 +40,11 @@ pub use check::{
 };
 #[doc(hidden)]
 pub use check::{validate_remove_background, validate_request, validate_speak};
+pub(crate) use contract::{Aspect, aim, flex};
 pub use contract::{
     Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
     Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,
-    CustomKeyframe, Destination, Dialect, Duck, Easing, Effect, Element, ElementKind, ElementType,
+    CustomKeyframe, Destination, Dialect, Duck, Effect, Element, ElementKind, ElementType,
     Emphasis, Encoding, Event, Fill, FillRule, Fit, Focus, FontStyle, Gradient, GradientKind,
     GradientStop, Group, Image, ImportRequest, KeyTime, Keyframes, LayoutType, Letterbox, LineCap,
     LineJoin, Motion, MotionScope, Offset, OverflowWrap, PageBreaks, PictureLook, Point, Primitive,
@@ -58,7 +59,6 @@ pub use contract::{
 pub use contract::{OffsetRotate, Vertex};
 #[doc(hidden)]
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
-pub(crate) use contract::{added, flex};
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;
@@ -72,6 +72,7 @@ pub(crate) use fields::typed::Typed;
 #[doc(hidden)]
 pub use generated_path::PathFit;
 pub use json::{Json, MAX_DEPTH, ParseError};
+pub(crate) use keyframes::Track;
 pub use keyframes::{Curve, Keyframe};
 #[doc(hidden)]
 pub use late::{LateNumbers, LateRequest, Validated};
@@ -90,4 +91,4 @@ pub use values::{Length, Rgba, Size, TrackChoice};
 pub use warning_codes::{WarningCode, WarningSeverity};
 #[doc(hidden)]
 pub use writing::HanForms;
-pub(crate) use writing::Writing;
+pub use writing::Writing;

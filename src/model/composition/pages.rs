@@ -20,7 +20,7 @@ use super::contract::{
     S3Destination, Transition, Visual, Word, WordAnimation,
 };
 use super::fields::object::{Change, Field, Object as _, Presence, Table};
-use super::flex::Extras;
+use super::flex::FlexItem;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
     GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
@@ -50,7 +50,7 @@ const OBJECTS: [(&Table, &str); 39] = [
     (CounterKeyframes::TABLE, "animation.md#effects-and-counters"),
     (FitSpeed::TABLE, "late-values.md#fitted-speed"),
     (Utterance::TABLE, "audio.md#speech"),
-    (Extras::TABLE, "box.md#children"),
+    (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
     (SilenceRemoval::TABLE, "video.md#cuts"),
     (Focus::TABLE, "image.md#focus"),

@@ -5,13 +5,14 @@ use std::ops::Range;
 use icu_locale_core::{Locale, subtags};
 use icu_properties::CodePointMapData;
 use icu_properties::props::Script;
+use serde::{Deserialize, Serialize};
 use unicode_bidi::BidiClass;
 
 use super::{TextDirection, TextStyle};
 
 /// The regional forms of Han characters.
 #[doc(hidden)]
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum HanForms {
     /// Mainland China and Singapore.
@@ -65,23 +66,11 @@ impl HanForms {
             Self::Korean => "KR",
         }
     }
-
-    pub(super) fn of_suffix(suffix: &str) -> Option<Self> {
-        let all = [
-            Self::Simplified,
-            Self::Taiwan,
-            Self::HongKong,
-            Self::Japanese,
-            Self::Korean,
-        ];
-        all.into_iter()
-            .find(|forms| forms.suffix().eq_ignore_ascii_case(suffix))
-    }
 }
 
 /// The context of a text. The default changes nothing.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Writing {
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Writing {
     /// They apply unless the text has kana or Hangul.
     pub(super) han_forms: Option<HanForms>,
     /// Whether `han_forms` are those of the spoken language, which the transcript then takes.
@@ -168,7 +157,7 @@ pub(crate) struct CueContext<'a> {
 impl<'a> CueContext<'a> {
     /// `style` is that of the element.
     pub(crate) fn new(text: &'a str, style: &TextStyle) -> Self {
-        let mut whole = style.writing();
+        let mut whole = style.writing.clone();
         whole.has_spoken_forms = false;
         whole.han_forms = HanForms::of_text(text).or(whole.han_forms);
         let letters = Letters::of(text);
@@ -208,12 +197,12 @@ impl<'a> CueContext<'a> {
 impl TextStyle {
     /// The forms of the Han characters in `text`, which is that of its caption.
     pub fn han_forms(&self, text: &str) -> Option<HanForms> {
-        HanForms::of_text(text).or_else(|| self.writing().han_forms)
+        HanForms::of_text(text).or(self.writing.han_forms)
     }
 
     /// The Chinese script that the tag in `language` asks for.
     pub(crate) fn transcript_forms(&self) -> Option<HanForms> {
-        let writing = self.writing();
+        let writing = &self.writing;
         writing.han_forms.filter(|_| writing.has_spoken_forms)
     }
 
@@ -222,7 +211,7 @@ impl TextStyle {
         if self.text_direction != TextDirection::Auto {
             return self.text_direction;
         }
-        let writing = self.writing();
+        let writing = &self.writing;
         let line = text[..paragraph.start]
             .matches('\n')
             .take(writing.lines.len())

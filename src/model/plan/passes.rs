@@ -143,7 +143,7 @@ fn streak_passes(element: &Element, layer: &Layer) -> Option<usize> {
     let wraps_itself = layer.nested.as_ref()?.elements == [Some(element.index)];
     match &layer.passes[..] {
         [Pass::Filter { filter, .. }]
-            if wraps_itself && element.visual()?.added().exposure > 0.0 =>
+            if wraps_itself && element.visual()?.motion_blur > Some(0.0) =>
         {
             Some(filter.operations.len() - 1)
         }

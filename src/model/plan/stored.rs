@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 30;
+pub const VERSION: u32 = 31;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                30,
-                "c49a0f53baf2a33a41e914d4fb8fa26286aa4edb8edbe9a767d23b55be36dff4"
+                31,
+                "b3b07ae024c968f45331e4e24be36e1b2f964d84554a2eed07038f428c5e6a47"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

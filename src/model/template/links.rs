@@ -10,7 +10,7 @@ use super::fields::MAX_QUOTED;
 use super::mapping::UnfilledFields;
 use super::origins::{Origin, Origins};
 use super::scope::MAX_REPEAT_LEVELS;
-use crate::composition::added::AimedField;
+use crate::composition::aim::AimedField;
 use crate::composition::{Warning, WarningCode, clip_id_fields, item, member};
 
 /// Keys that mark objects during expansion: the template's path with the copy and the length of the ID as written,

@@ -1,7 +1,7 @@
 //! The values of `x`, `y` and `focus` that are points on other elements.
 
 use super::Timeline;
-use crate::composition::added::{Aim, AimedField};
+use crate::composition::aim::{Aim, AimedField};
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Keyframe, Length, Visual};
 use crate::scene::Rect;
@@ -11,20 +11,18 @@ type Point = (f64, f64);
 impl Timeline {
     /// Sets those of `x` and `y` in `visual` that `follower` takes from targets.
     pub(super) fn aim(&self, follower: &Element, visual: &mut Visual, at: MediaTime) {
-        let Some(keys) = follower
-            .common()
-            .keyframes
-            .as_ref()
-            .filter(|_| !follower.aims().is_empty())
-        else {
+        if follower.aims().is_empty() {
             return;
-        };
+        }
+        let keys = follower.common().keyframes.as_ref();
+        let x_track = keys.and_then(|keys| keys.x.as_deref());
+        let y_track = keys.and_then(|keys| keys.y.as_deref());
         let (width, height) = self.canvas_at(follower, Some(at));
         let point = |length: Length| (length.pixels(width), length.pixels(height));
-        if let Some((x, _)) = self.aimed(follower, AimedField::X, keys.x.as_deref(), point, at) {
+        if let Some((x, _)) = self.aimed(follower, AimedField::X, x_track, point, at) {
             visual.x = Length::Px(x);
         }
-        if let Some((_, y)) = self.aimed(follower, AimedField::Y, keys.y.as_deref(), point, at) {
+        if let Some((_, y)) = self.aimed(follower, AimedField::Y, y_track, point, at) {
             visual.y = Length::Px(y);
         }
     }
@@ -36,7 +34,8 @@ impl Timeline {
             .aims()
             .last()
             .filter(|aim| aim.field == AimedField::Focus)?;
-        let track = scene.common().keyframes.as_ref()?.focus.as_deref();
+        let keys = scene.common().keyframes.as_ref();
+        let track = keys.and_then(|keys| keys.focus.as_deref());
         let (width, height) = self.scene_box(scene, Some(at))?;
         let point = |(x, y): Point| (x * width, y * height);
         let (x, y) = self.aimed(scene, AimedField::Focus, track, point, at)?;
@@ -44,8 +43,8 @@ impl Timeline {
             .then_some(((x / width).clamp(0.0, 1.0), (y / height).clamp(0.0, 1.0)))
     }
 
-    /// The value of `track` in pixels, with both of its current keyframes evaluated at `at`. `point` converts a keyframe's
-    /// own value.
+    /// The value of `track` in pixels, with both of its current keyframes evaluated at `at`, or else that of the target in
+    /// the field. `point` converts a keyframe's own value.
     fn aimed<T: Copy>(
         &self,
         follower: &Element,
@@ -54,15 +53,15 @@ impl Timeline {
         point: impl Fn(T) -> Point,
         at: MediaTime,
     ) -> Option<Point> {
-        let track = track?;
         let aims = follower.aims();
-        let value = |key: usize| {
+        let target = |key: Option<usize>| {
             let found = aims.binary_search_by_key(&(field, key), |aim| (aim.field, aim.key));
-            let aimed = found
-                .ok()
-                .and_then(|index| self.target_point(follower, &aims[index], at));
-            aimed.unwrap_or(point(track[key].value))
+            self.target_point(follower, &aims[found.ok()?], at)
         };
+        let Some(track) = track else {
+            return target(None);
+        };
+        let value = |key: usize| target(Some(key)).unwrap_or(point(track[key].value));
         let between = Keyframe::between(track, (at - follower.common().time).as_f64())?;
         let from = value(between.from);
         if between.progress == 0.0 {

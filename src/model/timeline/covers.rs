@@ -13,7 +13,7 @@ use super::nesting::{View, with_nested};
 use super::scenes::may_redact;
 use super::stack::Placed;
 use super::{Passage, Timeline, motions};
-use crate::composition::{Element, ElementKind, Group, Rgba};
+use crate::composition::{Aspect, Element, ElementKind, Group, Rgba};
 use crate::scene::{Content, Layer, Rect};
 
 /// Bounds the layers of a frame in which many transitions happen below many covers.
@@ -93,9 +93,8 @@ pub(super) fn is_open(element: &Element) -> bool {
 
 /// Whether its position in the middle of its time tells little about that in a transition.
 fn travels(footprint: &Footprint<'_>) -> bool {
-    let keys = footprint.element.common().keyframes.as_ref();
-    footprint.element.offset_path().is_some()
-        || keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some())
+    let element = footprint.element;
+    element.offset_path().is_some() || element.common().animates(&[Aspect::Position])
 }
 
 /// A transition with its two sides.

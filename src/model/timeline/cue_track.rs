@@ -150,11 +150,9 @@ fn shown(
         let parts = texts.iter().zip(&there);
         let mut style = TextStyle {
             text: Some(written),
+            writing: Writing::stacked(parts.map(|(text, one)| (text.trim(), &one.writing))),
             ..blank.clone()
         };
-        style.set_writing(&Writing::stacked(
-            parts.map(|(text, one)| (text.trim(), &one.writing)),
-        ));
         keywords::apply(&found, &mut style);
         if let Some(animation) = &mut style.word_animation {
             animation.words = there

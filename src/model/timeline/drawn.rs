@@ -39,8 +39,7 @@ pub(super) fn drawn(
         }
         _ => box_edges,
     };
-    let reach =
-        decoration.map_or(0.0, Decoration::reach) + filter_blur::reach(visual.added().filter_blur);
+    let reach = decoration.map_or(0.0, Decoration::reach) + filter_blur::reach(visual.filter_blur);
     grown(edges, (reach, reach))
 }
 

@@ -176,7 +176,7 @@ impl Timeline {
             let overrides = text_overrides.get_or_insert(TextOverrides::of(written.style));
             overrides.baseline_grid = Some(grid);
         }
-        let blur = visual.added().filter_blur;
+        let blur = visual.filter_blur;
         let detail = filter_blur::reduced_detail(detail, blur);
         let setting = self.setting(element, at, size, shown, detail);
         let table = self.tables.get(element.index).copied().flatten();
@@ -218,7 +218,7 @@ impl Timeline {
             blend: motions::blend(visual),
             nested: None,
             backdrop: None,
-            removes_background: visual.added().removes_background,
+            removes_background: element.removes_background(),
             is_resizing: is_vector && self.is_resizing(element, at),
         });
         Some(filter_blur::apply(layer, blur))
@@ -295,9 +295,7 @@ impl Timeline {
                 source: source()?.digest,
                 frame: self.source_frame(element, video, at)?,
             },
-            ElementKind::Image(image)
-                if image.plays_once == Some(true) && source()?.info.moves() =>
-            {
+            ElementKind::Image(image) if image.plays_once && source()?.info.moves() => {
                 let frames = &source()?.info.video.as_ref()?.frames;
                 Content::Video {
                     source: source()?.digest,

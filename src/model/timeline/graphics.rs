@@ -7,7 +7,6 @@ use shaders::catalogue::{Backdrop, Blend};
 
 use super::Timeline;
 use super::mix::sample;
-use crate::composition::added::Property;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
     Counter, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive, Rgba, Shape,
@@ -113,8 +112,8 @@ impl Timeline {
             return None;
         };
         // A keyframe that is never reached has its own warning.
-        let has_keyframes = text.visual.track(Property::CounterValue).is_some();
-        let counter = text.style.counter.as_ref().filter(|_| !has_keyframes)?;
+        let counter = text.style.counter.as_ref();
+        let counter = counter.filter(|counter| counter.track().is_none())?;
         let (start, end, last) = self.count_span(element, counter)?;
         let shown = self.text_overrides(element, last)?.text?;
         // Validation reports a count that starts after its element.
@@ -134,7 +133,7 @@ impl Timeline {
         };
         let style = &text.style;
         let number = style.counter.as_ref().and_then(|counter| {
-            if let Some(value) = self.keyframed_count(element, at) {
+            if let Some(value) = self.keyframed_count(element, counter, at) {
                 return Some(counter.text_of(value));
             }
             let (start, end, _) = self.count_span(element, counter)?;
@@ -152,7 +151,7 @@ impl Timeline {
             };
             Some(counter.text(progress))
         });
-        (number.is_some() || text.common.keyframes.is_some()).then_some(TextOverrides {
+        (number.is_some() || element.is_animated()).then_some(TextOverrides {
             text: number,
             ..TextOverrides::of(style)
         })

@@ -1,6 +1,5 @@
 //! The composition seen as a function of time: which layers a frame shows. Pure.
 
-mod added_tracks;
 #[cfg(test)]
 mod aim_tests;
 mod aims;

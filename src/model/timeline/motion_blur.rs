@@ -9,7 +9,7 @@ use super::nesting::{View, with_nested};
 use super::stack::Placed;
 use super::{Timeline, layout};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Rgba};
+use crate::composition::{Aspect, Element, ElementKind, Rgba};
 use crate::scene::{Content, Decoration, Homography, Layer};
 
 /// A shorter streak, in pixels, is not drawn.
@@ -53,7 +53,7 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Option<(Streak, Option<Edges>)> {
-        let exposure = element.visual()?.added().exposure;
+        let exposure = element.visual()?.motion_blur?;
         if exposure <= 0.0 || view.is_survey {
             return None;
         }
@@ -147,9 +147,7 @@ impl Timeline {
                 (overhang, overhang),
             );
             // Keyframes of `width` wrap it differently from its measured lines.
-            let keys = element.common().keyframes.as_ref();
-            let is_rewrapped = keys.is_some_and(|keys| keys.width.is_some());
-            if is_rewrapped {
+            if element.common().animates(&[Aspect::Width]) {
                 return None;
             }
             edges = if has_border {

@@ -2,13 +2,12 @@
 
 use num_rational::Ratio;
 use shaders::catalogue::{Blend, Exit};
-use shaders::curves::bezier;
 use shaders::pose::{Course, Pose, UnitCourse, UnitPose};
 
 use super::looks;
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    CustomAnimation, CustomAnimations, CustomKeyframe, Easing, Motion, MotionScope, Visual,
+    CustomAnimation, CustomAnimations, CustomKeyframe, Motion, MotionScope, Visual,
 };
 use crate::scene::TextSplit;
 
@@ -351,10 +350,7 @@ fn course(
     } else {
         gone.min(1.0)
     };
-    let eased = match motion.curve {
-        Some(curve) => curve.apply(way),
-        None => bezier(control_points(motion.easing), way),
-    };
+    let eased = motion.easing.apply(way);
     let rest = |way: f64| if leaves { 1.0 - way } else { way };
     Some(UnitCourse {
         eased: rest(eased),
@@ -368,16 +364,6 @@ fn course(
         count: 0,
         seed: 0,
     })
-}
-
-/// Those of CSS.
-fn control_points(easing: Easing) -> [f64; 4] {
-    match easing {
-        Easing::Linear => [0.0, 0.0, 1.0, 1.0],
-        Easing::EaseIn => [0.42, 0.0, 1.0, 1.0],
-        Easing::EaseOut => [0.0, 0.0, 0.58, 1.0],
-        Easing::EaseInOut => [0.42, 0.0, 0.58, 1.0],
-    }
 }
 
 fn custom_value(

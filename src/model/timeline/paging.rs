@@ -339,8 +339,8 @@ fn of_text(
                     entry
                 }))
             };
-            let writing = context.of_page(page.text.clone());
-            let mut style = TextStyle {
+            let style = TextStyle {
+                writing: context.of_page(page.text.clone()),
                 text: Some(caption.text[page.text].trim().to_owned()),
                 word_animation: Some(WordAnimation {
                     style: animation.style,
@@ -350,7 +350,6 @@ fn of_text(
                 words,
                 ..blank.clone()
             };
-            style.set_writing(&writing);
             (page.spans, style)
         });
     pages.collect()

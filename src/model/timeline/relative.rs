@@ -175,10 +175,9 @@ impl Timeline {
 
     /// Resolves the percentages and the speed ramp of an element whose duration is known. Of an open hold, only the ramp.
     pub(super) fn resolve_keyframes(&mut self, index: usize) -> Option<Warning> {
-        self.composition.elements[index]
-            .common()
-            .keyframes
-            .as_ref()?;
+        if !self.composition.elements[index].is_animated() {
+            return None;
+        }
         // A ramp in percent depends on the duration, and a clip's length on its ramp.
         let element = &mut self.composition.elements[index];
         if element.has_speed_ramp() {

@@ -170,7 +170,7 @@ impl Timeline {
                 warning(track, message)
             }));
         };
-        if element.common().keyframes.is_some() {
+        if element.is_animated() {
             element.clone().visit_key_times(check);
         }
         if let ElementKind::Shape(shape) = &element.kind

@@ -1,7 +1,7 @@
 //! The grid on which a text in a moving scene has its baselines.
 
 use super::Timeline;
-use crate::composition::{Element, Motion};
+use crate::composition::{Aspect, Element, Motion};
 use crate::scene::{BaselineGrid, Homography};
 
 impl Timeline {
@@ -27,15 +27,9 @@ impl Timeline {
 
     /// Whether the transform, `zoom` or `focus` of a scene or box is animated.
     fn moves_content(&self, scene: &Element) -> bool {
-        let has_track = scene.common().keyframes.as_ref().is_some_and(|keys| {
-            let lengths = [&keys.x, &keys.y];
-            let numbers = [&keys.scale, &keys.x_scale, &keys.y_scale, &keys.zoom];
-            lengths.iter().any(|track| track.is_some())
-                || numbers.iter().any(|track| track.is_some())
-                || keys.focus.is_some()
-        });
+        let aspects = [Aspect::Position, Aspect::Scale, Aspect::Zoom, Aspect::Focus];
         let motions = scene.visual().map_or(&[][..], |visual| &visual.motion);
-        has_track
+        scene.common().animates(&aspects)
             || motions.iter().any(moves)
             || scene.offset_path().is_some()
             || self.composition.is_grouped(scene)

@@ -2,8 +2,8 @@
 
 use super::{TextBlock, TextMeasure, Timeline, keyframes, layout};
 use crate::composition::{
-    Easing, Element, ElementKind, Length, Size, Text, TextFit, TextStyle, TextWrap, Warning,
-    WarningCode, WordStyle,
+    Aspect, Curve, CurveName, Element, ElementKind, Length, Size, Text, TextFit, TextStyle,
+    TextWrap, Warning, WarningCode, WordStyle,
 };
 
 /// Pixels to which a shrunk font size is searched.
@@ -19,11 +19,7 @@ pub(super) fn is_fitted(text: &Text) -> bool {
         || text.style.counter.is_some()
         || text.style.marquee.is_some()
         || text.visual.width == Size::Auto
-        || text
-            .common
-            .keyframes
-            .as_ref()
-            .is_some_and(|keys| keys.width.is_some())
+        || text.common.animates(&[Aspect::Width])
 }
 
 /// Copies what fitting may change.
@@ -56,7 +52,7 @@ impl Timeline {
             .visual
             .motion
             .iter()
-            .any(|motion| motion.easing == Easing::Linear);
+            .any(|motion| motion.easing == Curve::Named(CurveName::Linear));
         if text.style.text_fit == TextFit::Shrink || scrolls {
             return None;
         }

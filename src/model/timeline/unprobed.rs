@@ -157,7 +157,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
 fn late_tracks(element: &Element) -> Vec<String> {
     let common = element.common();
     let mut late = Vec::new();
-    if let Some(duration) = common.duration.filter(|_| common.keyframes.is_some()) {
+    if let Some(duration) = common.duration.filter(|_| element.is_animated()) {
         element.clone().visit_key_times(|track, keys| {
             if keys.first().is_some_and(|first| first.time >= duration) {
                 late.push(format!("{}.{track}", element.path()));

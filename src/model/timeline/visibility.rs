@@ -16,7 +16,7 @@ use super::slips::Known;
 use super::{Timeline, contrast, hidden_filters, layout};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Element, ElementKind, Fill, Length, Size, StackDirection, Warning, WarningCode,
+    Aspect, Element, ElementKind, Fill, Length, Size, StackDirection, Track, Warning, WarningCode,
 };
 use crate::scene::{Content, Decoration, Evaluated, Layer, Node};
 
@@ -188,15 +188,10 @@ impl Timeline {
     /// The frames around each start, end, and keyframe of position or opacity.
     fn changes(&self) -> BTreeSet<u64> {
         let moments = self.composition.elements.iter().flat_map(|other| {
-            let keyframes = other.common().keyframes.iter().flat_map(|keys| {
-                let lengths = [&keys.x, &keys.y]
-                    .into_iter()
-                    .flatten()
-                    .flatten()
-                    .map(|key| key.at.time);
-                let numbers = [&keys.opacity, &keys.offset_distance].into_iter().flatten();
-                lengths.chain(numbers.flatten().map(|key| key.at.time))
-            });
+            let keys = other.common().keyframes.iter();
+            let keyframes = keys
+                .flat_map(|keys| keys.tracks(&[Aspect::Position, Aspect::Path, Aspect::Opacity]))
+                .flat_map(Track::times);
             let edges = self
                 .span(other)
                 .into_iter()
@@ -271,10 +266,7 @@ impl Timeline {
     }
 
     fn text_overflow(&self, element: &Element) -> Option<String> {
-        let ElementKind::Text(text) = &element.kind else {
-            return None;
-        };
-        if element.is_confined_to_mask() {
+        if !matches!(element.kind, ElementKind::Text(_)) || element.is_confined_to_mask() {
             return None;
         }
         let captions = self.captions_of(element.index);
@@ -294,8 +286,8 @@ impl Timeline {
             let middles = captions
                 .iter()
                 .map(|cue| MediaTime::from((cue.span.0 + cue.span.1).ratio() / 2));
-            let samples = middles
-                .filter_map(|at| self.overflow_at(element, at, text.common.keyframes.is_none()));
+            let samples =
+                middles.filter_map(|at| self.overflow_at(element, at, !element.is_animated()));
             samples.max_by(|a, b| a.0.total_cmp(&b.0))?
         };
         let remedy = self.stack_remedy(element);

@@ -12,7 +12,7 @@ impl Timeline {
     pub(super) fn is_background(&self, element: &Element) -> bool {
         element.clip().is_some_and(|clip| clip.duck.is_some())
             || self.gain(element) < 0.5
-            || element.common().keyframes.is_some()
+            || element.is_animated()
     }
 
     /// The audio elements that are probably meant to play to their end: speech, those that other audio ducks under, and those with

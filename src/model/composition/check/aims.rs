@@ -1,6 +1,6 @@
 //! Rules for elements that aim at others.
 
-use crate::composition::added::{Aim, AimedField};
+use crate::composition::aim::{Aim, AimedField};
 use crate::composition::fields::report::Report;
 use crate::composition::{Composition, Element, ViolationCode};
 

@@ -4,22 +4,16 @@ use std::borrow::Cow;
 
 use serde_json::Value;
 
-use crate::composition::added::Property;
+use crate::composition::contract::inner_path;
 use crate::composition::fields::report::{Report, element_at};
-use crate::composition::{Element, ElementKind, Keyframe, Rgba, WarningCode};
+use crate::composition::{Element, ElementKind, Keyframe, Length, Rgba, WarningCode};
 
 /// `fields` is the element as it was sent.
 pub(super) fn check(element: &Element, fields: &Value, path: &str, report: &mut Report<'_>) {
     let tracks = fields["keyframes"].as_object().into_iter().flatten();
     let starts = tracks.map(|(name, track)| (format!("keyframes.{name}"), &track[0]["time"]));
-    let added = element
-        .visual()
-        .into_iter()
-        .flat_map(|visual| &visual.added().tracks);
-    let inner = added
-        .map(|track| track.property.path())
-        .filter(|field| !field.starts_with("keyframes."));
-    let inner = inner.map(|field| {
+    let inner = element.inner_tracks().map(|(effect, _)| {
+        let field = inner_path(effect);
         let start = &element_at(fields, &field)[0]["time"];
         (field, start)
     });
@@ -123,12 +117,11 @@ pub(super) fn with_keyframed_colors(element: &Element) -> Cow<'_, Element> {
     if let Some(visual) = element.visual_mut() {
         set(&mut visual.border_color, &keys.border_color);
         set(&mut visual.shadow_color, &keys.shadow_color);
-        let nonzero = |property| {
-            let mut values = visual.track(property)?.iter().map(|key| key.value);
+        let nonzero = |track: &Option<Vec<Keyframe<Length>>>| {
+            let mut values = track.iter().flatten().map(|key| key.value);
             values.find(|value| value.pixels(1.0) != 0.0)
         };
-        let [blur, x, y] =
-            [Property::ShadowBlur, Property::ShadowX, Property::ShadowY].map(nonzero);
+        let [blur, x, y] = [&keys.shadow_blur, &keys.shadow_x, &keys.shadow_y].map(nonzero);
         visual.shadow_blur = blur.unwrap_or(visual.shadow_blur);
         visual.shadow_x = x.unwrap_or(visual.shadow_x);
         visual.shadow_y = y.unwrap_or(visual.shadow_y);

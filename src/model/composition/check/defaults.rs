@@ -12,9 +12,9 @@ use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Audio, Composition, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks, Primitive,
-    RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform, Visual,
-    Writing,
+    Audio, Composition, Counter, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks,
+    Primitive, RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform,
+    Visual, Writing,
 };
 
 /// A scene with every field at its default.
@@ -41,8 +41,13 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         let followed = element.followed().and_then(|id| composition.element(id));
         let follows_voice = followed.and_then(Element::utterance).is_some();
         let inherited = composition.inherited_style(element);
+        let outer = composition.parent(element).and_then(Element::visual);
+        let exposure = outer.map_or(composition.motion_blur, |outer| outer.motion_blur);
         let element = &mut composition.elements[index];
         element.common_mut().visible &= !is_hidden;
+        if let Some(visual) = element.visual_mut() {
+            visual.motion_blur = visual.motion_blur.or(exposure);
+        }
         let timed_by = match &element.kind {
             ElementKind::Waveform(waveform) => Some(waveform.audio_source.as_str()),
             _ => element.followed(),
@@ -78,14 +83,14 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 {
                     style.page_breaks.get_or_insert(PageBreaks::Punctuation);
                 }
-                if let Some(counter) = style.counter.as_mut().filter(|counter| counter.localized) {
-                    counter.locale.clone_from(&composition.locale);
+                if let Some(counter) = &mut style.counter {
+                    of_counter(counter, composition.locale.as_deref());
                 }
                 if style.text_transform != TextTransform::None {
                     style.case_locale = case_locale.as_ref().map(|locale| locale.id.to_string());
                 }
                 let spoken = fields["language"].as_str().and_then(parse_locale);
-                style.set_writing(&Writing::of_locales(spoken.as_ref(), locale.as_ref()));
+                style.writing = Writing::of_locales(spoken.as_ref(), locale.as_ref());
                 of_text(text, fields, canvas);
                 inherit(text, fields, inherited);
                 text.apply_marquee();
@@ -145,10 +150,10 @@ fn is_plain(scene: &SceneElement, default: &SceneElement) -> bool {
             ..allowed
         };
     }
-    let is_placed_alike = own.flex_item().is_none() || is_simple_box;
+    let is_placed_alike = own.item.is_none() || is_simple_box;
     is_placed_alike
-        && own.added().filter_blur == 0.0
         && scene.common.keyframes.is_none()
+        && scene.common.aims.is_empty()
         && scene.look == default.look
         && *own == allowed
 }
@@ -174,7 +179,7 @@ fn of_boxes(composition: &mut Composition) {
         let has_reflow = boxes.any(|flex| flex.reflow.is_some());
         for index in tree {
             let visual = composition.elements[index].visual_mut();
-            if let Some(item) = visual.and_then(Visual::flex_item_mut) {
+            if let Some(item) = visual.and_then(|visual| visual.item.as_mut()) {
                 item.is_reflowed = has_reflow;
             }
         }
@@ -232,6 +237,18 @@ fn inherit(text: &mut Text, fields: &Value, inherited: InheritedStyle) {
     }
 }
 
+fn of_counter(counter: &mut Counter, locale: Option<&str>) {
+    counter.locale = locale.filter(|_| counter.localized).map(str::to_owned);
+    if let Some(track) = counter.track() {
+        // The text is fitted for these.
+        let values = track.iter().map(|key| key.value);
+        let lowest = values.clone().fold(f64::MAX, f64::min);
+        let highest = values.fold(f64::MIN, f64::max);
+        counter.from_value = lowest;
+        counter.to_value = highest;
+    }
+}
+
 fn of_audio(audio: &mut Audio) {
     let Some(speech) = &audio.speech else {
         return;
@@ -251,7 +268,7 @@ fn of_shape(shape: &mut Shape, fields: &Value) {
     }
     if shape.qr.is_some()
         && fields["flex_shrink"].is_null()
-        && let Some(item) = shape.visual.flex_item_mut()
+        && let Some(item) = &mut shape.visual.item
     {
         item.flex_shrink = 0.0;
     }

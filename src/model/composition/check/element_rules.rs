@@ -90,8 +90,7 @@ fn play(element: &ElementGiven, path: &str, report: &mut Report<'_>) {
         .is_some_and(|clip| clip.repeats == Some(true));
     let is_frozen = matches!(element, ElementGiven::Video(video) if video.freeze_at.is_some());
     // Reading reports the missing duration of a media element.
-    let is_media =
-        matches!(element, ElementGiven::Video(video) if video.may_be_image == Some(true));
+    let is_media = matches!(element, ElementGiven::Video(video) if video.may_be_image);
     let endless = [("loop", repeats), ("freeze_at", is_frozen)];
     for (name, _) in endless.into_iter().filter(|(_, is_set)| *is_set) {
         if element.common().duration.is_none()

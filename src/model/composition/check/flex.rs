@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::composition::contract::{CompositionGiven, ElementGiven};
 use crate::composition::fields::object::Object as _;
 use crate::composition::fields::report::{Report, element_at, member};
-use crate::composition::flex::{Extras, Overflow};
+use crate::composition::flex::{FlexItem, Overflow};
 use crate::composition::{Composition, ElementKind, ViolationCode, WarningCode};
 
 /// Rejects child fields outside a box, and warns of those that an absolute child ignores.
@@ -25,7 +25,7 @@ pub(super) fn child_fields(
     }
     for (name, value) in fields.as_object().into_iter().flatten() {
         let applies = match name.as_str() {
-            _ if value.is_null() || !Extras::TABLE.has(name) => continue,
+            _ if value.is_null() || !FlexItem::TABLE.has(name) => continue,
             "position" => is_in_box,
             "max_width" if matches!(element, ElementGiven::Text(_)) => true,
             "min_width" | "max_width" | "min_height" | "max_height" => element.is_box(),

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::validate;
 use crate::composition::contract::Elements;
 use crate::composition::fields::object::{Object, Presence, Table};
-use crate::composition::flex::Extras;
+use crate::composition::flex::FlexItem;
 use crate::composition::{Composition, Encoding, Json, Limits, Violation, ViolationCode};
 
 /// The defaults, with the bucket that every name stands for.
@@ -173,7 +173,7 @@ fn a_value_that_renders_changes_the_composition() {
             };
             let mut body = body_of(object, &[(field.name, value.clone())]);
             let mut plain = plain.clone();
-            if Extras::TABLE.has(field.name) {
+            if FlexItem::TABLE.has(field.name) {
                 let boxed = |body: Value| json!({"elements": [{"type": "box", "elements": body["elements"]}]});
                 body = boxed(body);
                 plain = check(&boxed(body_of(object, &[]))).expect(object.name);

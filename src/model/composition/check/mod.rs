@@ -9,7 +9,6 @@ mod animation_slips;
 mod changing_text;
 mod defaults;
 mod element_rules;
-mod extras;
 mod flex;
 mod graphics;
 mod hosted;
@@ -99,7 +98,6 @@ fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateF
     if !report.violations.is_empty() {
         return None;
     }
-    extras::collect(&mut given);
     let mut composition = whole(given);
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, request);
@@ -139,7 +137,6 @@ pub(super) fn for_timing(
         .is_some()
         .then(|| late::fitted_clips(&mut given, request));
     animation::check(&mut given, request, &mut Report::new(&Limits::none()));
-    extras::collect(&mut given);
     let mut composition = Composition::build(given)?;
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, request);

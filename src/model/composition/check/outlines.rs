@@ -48,7 +48,7 @@ pub(super) fn generate(composition: &mut Composition, request: &Value, report: &
         let ElementKind::Shape(shape) = &mut element.kind else {
             continue;
         };
-        let path = shape.common.path.clone().unwrap_or_default();
+        let path = shape.common.path.clone();
         let fields = element_at(request, &path);
         if let Some(points) = shape.points.take() {
             let view_box = fields["view_box"].is_array().then(|| shape.view());

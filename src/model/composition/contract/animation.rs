@@ -1,18 +1,16 @@
-//! Keyframes, custom animations and groups.
+//! The timing of keyframes, custom animations and groups.
 
-use super::shape::BLUR;
-use super::target::{CENTRE, MIDDLE, OrTarget, Target, Targets};
-use super::{Motion, SPEED};
+use super::Motion;
+use crate::composition::Curve;
 use crate::composition::fields::adapters::Array;
-use crate::composition::fields::animated::{Curves, FocusPoint, ascending, track};
+use crate::composition::fields::animated::{Curves, ascending};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
-use crate::composition::fields::numbers::{Clamped, Number, Percent, Seconds};
+use crate::composition::fields::numbers::{Number, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::percentages::{Fraction, SecondsOrPercent};
-use crate::composition::fields::spelled::{ANGLE, COLOR, DISTANCE, FACTOR, NAME, POSITION, ZOOM};
+use crate::composition::fields::spelled::{ANGLE, NAME};
 use crate::composition::time::MediaTime;
-use crate::composition::{Curve, Keyframe, Length, Rgba};
 
 const FRACTION: Number = Number {
     min: -100.0,
@@ -141,109 +139,6 @@ object! {
         fraction ["time"]: f64, optional = Fraction;
     }
 
-    /// The animated fields of an element.
-    Keyframes / KeyframesGiven = "keyframes" {
-        /// Keyframes of `x`.
-        x: Vec<Keyframe<Length>>, optional = track("position_keyframe", OrTarget(POSITION, MIDDLE));
-        /// Keyframes of `y`.
-        y: Vec<Keyframe<Length>>, optional = track("position_keyframe", OrTarget(POSITION, MIDDLE));
-        /// Keyframes of `width`.
-        width: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
-        /// Keyframes of `height`.
-        height: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
-        /// Keyframes of `border_radius`.
-        border_radius: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
-        /// Keyframes of `x_scale`.
-        x_scale: Vec<Keyframe<f64>>, optional = track("scale_keyframe", FACTOR);
-        /// Keyframes of `y_scale`.
-        y_scale: Vec<Keyframe<f64>>, optional = track("scale_keyframe", FACTOR);
-        /// Keyframes of `x_rotation`.
-        x_rotation: Vec<Keyframe<f64>>, optional = track("angle_keyframe", ANGLE);
-        /// Keyframes of `y_rotation`.
-        y_rotation: Vec<Keyframe<f64>>, optional = track("angle_keyframe", ANGLE);
-        /// Keyframes of `z_rotation`.
-        z_rotation: Vec<Keyframe<f64>>, optional = track("angle_keyframe", ANGLE);
-        /// Keyframes of `hue_rotate`.
-        hue_rotate: Vec<Keyframe<f64>>, optional = track("angle_keyframe", ANGLE);
-        /// Keyframes of `opacity`.
-        opacity: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
-        /// Keyframes of `volume`.
-        volume: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
-        /// Keyframes of `lut_intensity`.
-        lut_intensity: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
-        /// Keyframes of `crop_top`.
-        crop_top: Vec<Keyframe<f64>>, optional = track("fraction_keyframe", Number::UNIT);
-        /// Keyframes of `crop_bottom`.
-        crop_bottom: Vec<Keyframe<f64>>, optional = track("fraction_keyframe", Number::UNIT);
-        /// Keyframes of `crop_left`.
-        crop_left: Vec<Keyframe<f64>>, optional = track("fraction_keyframe", Number::UNIT);
-        /// Keyframes of `crop_right`.
-        crop_right: Vec<Keyframe<f64>>, optional = track("fraction_keyframe", Number::UNIT);
-        /// Keyframes of `exposure`.
-        exposure: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `brightness`.
-        brightness: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `contrast`.
-        contrast: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `saturation`.
-        saturation: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `temperature`.
-        temperature: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `tint`.
-        tint: Vec<Keyframe<f64>>, optional = track("adjustment_keyframe", Clamped::BOTH_WAYS);
-        /// Keyframes of `sharpness`.
-        sharpness: Vec<Keyframe<f64>>, optional = track("amount_keyframe", Clamped::ONE_WAY);
-        /// Keyframes of `blur`.
-        blur: Vec<Keyframe<f64>>, optional = track("amount_keyframe", Clamped::ONE_WAY);
-        /// Keyframes of `noise`.
-        noise: Vec<Keyframe<f64>>, optional = track("amount_keyframe", Clamped::ONE_WAY);
-        /// Keyframes of `vignette`.
-        vignette: Vec<Keyframe<f64>>, optional = track("amount_keyframe", Clamped::ONE_WAY);
-        /// Keyframes of `color_overlay`.
-        color_overlay: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `border_color`.
-        border_color: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `shadow_color`.
-        shadow_color: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `text_color`.
-        text_color: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `stroke_color`.
-        stroke_color: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `background_color`.
-        background_color: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `fill`.
-        fill: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `stroke`.
-        stroke: Vec<Keyframe<Rgba>>, optional = track("color_keyframe", COLOR);
-        /// Keyframes of `scale`.
-        scale: Vec<Keyframe<f64>>, optional = track("scale_keyframe", FACTOR);
-        /// Keyframes of `speed`.
-        speed: Vec<Keyframe<f64>>, optional = track("speed_keyframe", SPEED);
-        /// Keyframes of `focus`.
-        focus: Vec<Keyframe<(f64, f64)>>, optional = track("focus_keyframe", OrTarget(FocusPoint, CENTRE));
-        /// Keyframes of `zoom`.
-        zoom: Vec<Keyframe<f64>>, optional = track("zoom_keyframe", ZOOM);
-        /// Keyframes of `offset_distance`.
-        offset_distance: Vec<Keyframe<f64>>, optional = track("percent_keyframe", Percent::FROM_ZERO);
-    } extra {
-        /// Keyframes of `filter_blur`.
-        filter_blur: Vec<Keyframe<f64>>, optional = track("blur_keyframe", BLUR);
-        /// Keyframes of `backdrop_blur`.
-        backdrop_blur: Vec<Keyframe<f64>>, optional = track("blur_keyframe", BLUR);
-        /// Keyframes of `shadow_blur`.
-        shadow_blur: Vec<Keyframe<Length>>, optional = track("distance_keyframe", DISTANCE);
-        /// Keyframes of `shadow_x`.
-        shadow_x: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
-        /// Keyframes of `shadow_y`.
-        shadow_y: Vec<Keyframe<Length>>, optional = track("offset_keyframe", POSITION);
-        /// The targets among the keyframes of `x`.
-        x_targets ["x"]: Vec<Target>, optional = Targets::OfTrack;
-        /// The targets among the keyframes of `y`.
-        y_targets ["y"]: Vec<Target>, optional = Targets::OfTrack;
-        /// The targets among the keyframes of `focus`.
-        focus_targets ["focus"]: Vec<Target>, optional = Targets::OfTrack;
-    }
-
     /// Reusable animations, which a motion names in `custom`.
     CustomAnimations / CustomAnimationsGiven = "custom_animations" {
         /// Animations, at most 100.
@@ -337,23 +232,5 @@ impl CustomAnimations {
             .iter()
             .chain(&self.text)
             .find(|animation| animation.name == name)
-    }
-}
-
-impl Keyframes {
-    /// The times of each track, with its name.
-    pub(crate) fn times_mut(&mut self) -> Vec<(&'static str, Vec<&mut KeyTime>)> {
-        macro_rules! tracks {
-            ($($name:ident)*) => {{
-                let Self { $($name),* } = self;
-                vec![$((stringify!($name), $name.iter_mut().flatten().map(|key| &mut key.at).collect())),*]
-            }};
-        }
-        tracks!(
-            x y width height border_radius x_scale y_scale x_rotation y_rotation z_rotation hue_rotate opacity volume
-            lut_intensity crop_top crop_bottom crop_left crop_right exposure brightness contrast saturation temperature tint
-            sharpness blur noise vignette color_overlay border_color shadow_color text_color stroke_color background_color
-            fill stroke scale speed focus zoom offset_distance
-        )
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use shaders::catalogue;
 
-use super::motion_blur::{Exposure, IsBlurred};
+use super::motion_blur::Exposure;
 use super::names::{Quality, RateControl, Speed, TransitionAudio};
 use super::text_defaults::InheritedStyle;
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd, TimeWindow};
@@ -76,7 +76,7 @@ object! {
         /// `hosted` selects the hosted API's stacking order, anchors and defaults. Defaults to the server's `api.dialect`.
         dialect: Dialect, optional = Choice::<Dialect>::NEW;
         /// Smears elements along their movement, unless they set their own. It is off by default.
-        motion_blur: bool, optional = IsBlurred;
+        motion_blur: f64, optional = Exposure;
         /// Not supported: add an image element with `"duration": "end"`.
         watermark_url: bool, optional = Anything, unsupported;
         /// A relative `duration`, until the timeline has resolved it.
@@ -89,9 +89,6 @@ object! {
         locale: String, optional = LOCALE;
         /// Renders only this time range, with its audio. All other times still count from the start of the composition.
         window: TimeWindow, optional = Nested::<TimeWindow>::NEW;
-    } extra {
-        /// That of `motion_blur`.
-        exposure ["motion_blur"]: f64, optional = Exposure;
     } late {
         /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
         format_source = CLIP_ID;
@@ -220,7 +217,7 @@ impl Composition {
 
     /// Whether keyframes, a path, a group or a reflow may override the element's own position and look.
     pub(crate) fn overrides(&self, element: &Element) -> bool {
-        element.common().keyframes.is_some()
+        element.is_animated()
             || element.offset_path().is_some()
             || self.is_grouped(element)
             || element.flex_item().is_some_and(|item| item.is_reflowed)

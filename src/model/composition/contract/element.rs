@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::aim::Aim;
 use super::cuts::{RANGES, SilenceRemoval, SourceRange};
 use super::fit_speed::FitSpeed;
 use super::names::{AudioChannel, Fit, Letterbox};
@@ -12,7 +13,7 @@ use super::typography::TextStyle;
 use super::visual::Visual;
 use super::waveform::{Waveform, WaveformGiven};
 use super::{Duck, Keyframes, RelativeDuration, RelativeTime, SPEED, Utterance};
-use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
+use crate::composition::fields::adapters::{Anything, Array, Replaceable, Synonym};
 use crate::composition::fields::animated::{EndOrShare, Relative, SecondsOr};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -37,11 +38,12 @@ object! {
         freeze_at: MediaTime, optional = SourceTime(Seconds::MOMENT);
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
-        /// Whether its type is `media`.
-        may_be_image: bool, implied = Computed(Some(false));
         /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
         /// with `loop`.
         hold: bool, or "false" = Bool;
+    } derived {
+        /// Whether its type is `media`.
+        may_be_image: bool;
     } including {
         /// When it is there.
         common: Common;
@@ -61,8 +63,9 @@ object! {
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
+    } derived {
         /// The `hold` of the media element that it comes from: an animation stays on its last frame.
-        plays_once: bool, optional = Computed::<bool>(None);
+        plays_once: bool;
     } including {
         /// When it is there.
         common: Common [Change::required("duration")];
@@ -128,13 +131,15 @@ object! {
         relative_time ["time"]: RelativeTime, optional = Relative(Nested::<RelativeTime>::NEW);
         /// A relative `duration`, until the timeline has resolved it.
         relative_duration ["duration"]: RelativeDuration, optional = Relative(EndOrShare);
-        /// The index of its scene.
-        parent: usize, optional = Computed::<usize>(None);
-        /// Its position in the request.
-        path: String, optional = Computed::<String>(None);
-    } private {
+    } derived {
         /// What seeds its noise.
         identity: String;
+        /// The index of its scene.
+        parent: Option<usize>;
+        /// Its position in the request.
+        path: String;
+        /// Its targets, ascending by field and keyframe.
+        aims: Vec<Aim>;
     }
 
     /// Trimming and playback of a video or audio source.
@@ -231,6 +236,10 @@ pub struct Element {
 
 /// What an element is.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a box would cost an allocation for each animated text and frame"
+)]
 pub enum ElementKind {
     /// Moving pictures, with their sound.
     Video(Video),
@@ -359,6 +368,11 @@ impl Element {
         matches!(self.kind, ElementKind::Video(_) | ElementKind::Image(_))
     }
 
+    /// Whether it has `remove_background`.
+    pub fn removes_background(&self) -> bool {
+        self.look().is_some_and(|look| look.remove_background)
+    }
+
     pub(crate) fn has_backdrop(&self) -> bool {
         match &self.kind {
             ElementKind::Shape(shape) => shape.has_backdrop(),
@@ -478,7 +492,7 @@ pub(crate) enum ElementGiven {
 
 impl ElementGiven {
     pub(crate) fn path(&self) -> &str {
-        self.common().path.as_deref().unwrap_or_default()
+        &self.common().path
     }
 
     pub(crate) fn common_mut(&mut self) -> &mut CommonGiven {

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, Extras, FlexContainer, Position, UNTIL_END};
+use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, FlexContainer, FlexItem, Position, UNTIL_END};
 use super::media::MEDIA;
 use super::{
     Audio, Element, ElementGiven, ElementKind, ElementType, Image, SceneElement, Shape, Text,
@@ -150,7 +150,7 @@ fn flatten(
             &list[position]["elements"],
         );
         let common = given.common_mut();
-        (common.parent, common.path) = (parent, Some(path.clone()));
+        (common.parent, common.path) = (parent, path.clone());
         let is_scene = matches!(given, ElementGiven::Scene(_));
         flat.push((index, given));
         if is_scene && depth == MAX_DEPTH {
@@ -209,7 +209,7 @@ fn element(
     let mut given = match kind {
         ElementType::Video | ElementType::Media => {
             let mut video = Video::read(reader);
-            video.may_be_image = Some(kind == ElementType::Media);
+            video.may_be_image = kind == ElementType::Media;
             ElementGiven::Video(video)
         }
         ElementType::Scene | ElementType::Box => {
@@ -227,11 +227,12 @@ fn element(
         .visual_mut()
         .filter(|_| is_in_box || kind == ElementType::Box)
     {
-        let item = visual.item.insert(Extras::read(reader));
+        let item = visual.item.insert(FlexItem::read(reader));
         if !is_in_box {
             item.position = Some(Position::Absolute);
         }
     }
+    given.common_mut().aims = super::aim::read(&given, value, path, report);
     Some(given)
 }
 

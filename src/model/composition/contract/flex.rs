@@ -1,8 +1,7 @@
 //! The box element: a scene whose elements are laid out as CSS flexbox.
 
-use super::added::Added;
 use super::{Common, Composition, Element, SceneElement, Visual};
-use crate::composition::fields::adapters::{Computed, Replaceable, Synonym};
+use crate::composition::fields::adapters::{Replaceable, Synonym};
 use crate::composition::fields::css::{Hyphenated, Shorthand};
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::numbers::Number;
@@ -146,9 +145,8 @@ object! {
         overflow: Overflow, or "\"auto\"" = Choice::<Overflow>::NEW;
     }
 
-    /// The layout of a box or of a child of one, and the fields that [`Visual`] and its parts cannot gain. Callers cannot
-    /// name this type, so it may grow.
-    Extras / ExtrasGiven = "flex_item" {
+    /// The layout of a box or of a child of one.
+    FlexItem / FlexItemGiven = "flex_item" {
         /// In a box: `absolute` is placed and sized as in a scene, and takes no space.
         position: Position, implied = Replaceable(Choice::<Position>::NEW, || Some(Position::Static));
         /// In a box: share of the free space on the main axis. Defaults to 0.
@@ -170,29 +168,17 @@ object! {
         min_height: Length, optional = DISTANCE;
         /// Of or in a box: maximum height.
         max_height: Length, optional = DISTANCE;
+    } derived {
         /// Whether a `reflow` in its tree of boxes may move it.
-        is_reflowed: bool, implied = Computed(Some(false));
-    } private {
-        /// Whether the element is neither a box nor in one, so that the members above do not apply.
-        is_outside_boxes: bool;
-        /// The values of the element's `extra` fields.
-        added: Added;
+        is_reflowed: bool;
     }
 }
 
 impl Visual {
-    /// Its layout, if it is a box or in one.
-    pub(crate) fn flex_item(&self) -> Option<&Extras> {
-        self.item.as_ref().filter(|item| !item.is_outside_boxes)
-    }
-
-    pub(crate) fn flex_item_mut(&mut self) -> Option<&mut Extras> {
-        self.item.as_mut().filter(|item| !item.is_outside_boxes)
-    }
-
     /// Whether a box decides its position.
     pub(crate) fn is_in_flow(&self) -> bool {
-        self.flex_item()
+        self.item
+            .as_ref()
             .is_some_and(|item| item.position == Position::Static)
     }
 }
@@ -203,8 +189,8 @@ impl Element {
         self.scene()?.flex.as_ref()
     }
 
-    pub(crate) fn flex_item(&self) -> Option<&Extras> {
-        self.visual()?.flex_item()
+    pub(crate) fn flex_item(&self) -> Option<&FlexItem> {
+        self.visual()?.item.as_ref()
     }
 
     /// Whether a box decides its position.

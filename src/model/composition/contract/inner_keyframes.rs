@@ -1,7 +1,7 @@
 //! The keyframes of an effect and of a counter.
-#![expect(unreachable_pub, reason = "`object!` declares public types")]
 
 use super::text_options::VALUE;
+use super::{Counter, Effect};
 use crate::composition::Keyframe;
 use crate::composition::fields::animated::track;
 use crate::composition::fields::numbers::Percent;
@@ -18,5 +18,19 @@ object! {
     CounterKeyframes / CounterKeyframesGiven = "counter_keyframes" {
         /// Keyframes of the value, within ±10¹⁵, with times from the element's start.
         value: Vec<Keyframe<f64>>, optional = track("value_keyframe", VALUE);
+    }
+}
+
+impl Effect {
+    /// The keyframes of its intensity.
+    pub(crate) fn track(&self) -> Option<&[Keyframe<f64>]> {
+        self.keyframes.as_ref()?.intensity.as_deref()
+    }
+}
+
+impl Counter {
+    /// The keyframes of its value.
+    pub(crate) fn track(&self) -> Option<&[Keyframe<f64>]> {
+        self.keyframes.as_ref()?.value.as_deref()
     }
 }

@@ -42,7 +42,7 @@ impl Element {
                 source_url: video.source_url,
                 fit: video.fit,
                 letterbox: video.letterbox,
-                plays_once: video.hold.then_some(true),
+                plays_once: video.hold,
                 common: video.common,
                 visual: video.visual,
                 look: video.look,

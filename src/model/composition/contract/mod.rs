@@ -2,7 +2,7 @@
 //! defaults to. Validation, the JSON Schema, `/v1/capabilities` and the types that the renderer works
 //! with are all made from these descriptions.
 
-pub(crate) mod added;
+pub(crate) mod aim;
 mod animation;
 mod composition;
 mod content_type;
@@ -12,6 +12,7 @@ mod element_list;
 pub(super) mod fit_speed;
 pub(crate) mod flex;
 pub(crate) mod inner_keyframes;
+mod keyframes;
 mod media;
 pub(crate) mod motion_blur;
 mod names;
@@ -32,8 +33,8 @@ mod waveform;
 mod window;
 
 pub use animation::{
-    CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Group, KeyTime, Keyframes,
-    LayoutType, Offset, Point, StackAlign, StackDirection, StackLayout,
+    CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Group, KeyTime, LayoutType,
+    Offset, Point, StackAlign, StackDirection, StackLayout,
 };
 pub use composition::{Composition, Destination, Encoding, S3Destination, Transition};
 pub(super) use composition::{CompositionGiven, EncodingGiven, TransitionGiven};
@@ -42,12 +43,12 @@ pub use cuts::{SilenceRemoval, SourceRange};
 pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image, Text, Video};
 pub(super) use element::{ElementGiven, TextGiven};
 pub(super) use element_list::Elements;
+pub use keyframes::Keyframes;
+pub(crate) use keyframes::{Aspect, inner_path};
 pub use names::{
-    AudioChannel, Dialect, Easing, Event, Fit, FontStyle, Letterbox, MotionScope, Quality,
-    RateControl, Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign,
-    WordStyle,
+    AudioChannel, Dialect, Event, Fit, FontStyle, Letterbox, MotionScope, Quality, RateControl,
+    Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign, WordStyle,
 };
-pub(super) use picture::PictureLookGiven;
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub use requests::RemoveBackgroundRequest;

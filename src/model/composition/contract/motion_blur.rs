@@ -3,7 +3,6 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::composition::Limits;
 use crate::composition::fields::misfit::{Misfit, keep};
 use crate::composition::fields::nested::Nested;
 use crate::composition::fields::numbers::{Bool, Integer, Number};
@@ -20,32 +19,10 @@ object! {
     }
 }
 
-/// The exposure as a fraction of a frame.
-fn exposure(value: &Value, path: &str, report: &mut Report<'_>) -> Option<f64> {
-    let given = match value {
-        Value::Bool(false) => return Some(0.0),
-        Value::Bool(true) => Nested::<MotionBlur>::NEW.read(&json!({}), path, report)?,
-        Value::Object(_) => Nested::<MotionBlur>::NEW.read(value, path, report)?,
-        _ => {
-            return keep(
-                Err(Misfit::of_type("true, false or an object", value)),
-                path,
-                report,
-            );
-        }
-    };
-    let angle = if given.samples == Some(1) {
-        0.0
-    } else {
-        given.shutter_angle?
-    };
-    Some(angle / 360.0)
-}
+/// A flag or a [`MotionBlur`], as the exposure in fractions of a frame. 0 is none.
+pub(super) struct Exposure;
 
-/// Whether the blur is on. The member of kind [`Exposure`] checks the value.
-pub(super) struct IsBlurred;
-
-impl Described for IsBlurred {
+impl Described for Exposure {
     fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
         json!({"anyOf": [Bool.schema(definitions), Nested::<MotionBlur>::NEW.schema(definitions)]})
     }
@@ -56,36 +33,24 @@ impl Described for IsBlurred {
     }
 }
 
-impl Kind for IsBlurred {
-    type Given = bool;
-
-    fn read(&self, value: &Value, path: &str, _: &mut Report<'_>) -> Option<bool> {
-        Some(exposure(value, path, &mut Report::new(&Limits::none()))? > 0.0)
-    }
-}
-
-/// The second member of an [`IsBlurred`] field.
-pub(super) struct Exposure;
-
-impl Described for Exposure {
-    fn is_hidden(&self) -> bool {
-        true
-    }
-
-    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
-        IsBlurred.schema(definitions)
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        IsBlurred.another()
-    }
-}
-
 impl Kind for Exposure {
     type Given = f64;
 
     fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<f64> {
-        exposure(value, path, report)
+        let given = match value {
+            Value::Bool(false) => return Some(0.0),
+            Value::Bool(true) => Nested::<MotionBlur>::NEW.read(&json!({}), path, report)?,
+            Value::Object(_) => Nested::<MotionBlur>::NEW.read(value, path, report)?,
+            _ => {
+                let misfit = Misfit::of_type("true, false or an object", value);
+                return keep(Err(misfit), path, report);
+            }
+        };
+        let angle = if given.samples == Some(1) {
+            0.0
+        } else {
+            given.shutter_angle?
+        };
+        Some(angle / 360.0)
     }
 }

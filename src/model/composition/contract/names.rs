@@ -165,18 +165,6 @@ names! {
         Color = "color";
     }
 
-    /// Course of a movement.
-    Easing {
-        /// Even.
-        Linear = "linear";
-        /// Slow at its start.
-        EaseIn = "ease_in";
-        /// Slow at its end.
-        EaseOut = "ease_out";
-        /// Slow at both.
-        EaseInOut = "ease_in_out";
-    }
-
     /// What a movement moves.
     MotionScope {
         /// The element as a whole.

@@ -3,8 +3,7 @@
 use shaders::catalogue;
 
 use super::inner_keyframes::EffectKeyframes;
-use super::target::{CENTRE, OrTarget, Target, Targets};
-use crate::composition::fields::adapters::Computed;
+use super::target::{CENTRE, OrTarget};
 use crate::composition::fields::focus::{IsFace, PointOrFace};
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List, Nested};
@@ -59,8 +58,6 @@ object! {
         temperature: f64, or "0" = Clamped::BOTH_WAYS;
         /// White balance, −100 (green) to 100 (magenta).
         tint: f64, or "0" = Clamped::BOTH_WAYS;
-        /// Hosted dialect: colour adjustments apply after the effects.
-        adjusts_last: bool, implied = Computed(Some(false));
         /// The point of the source that `cover` keeps in view, and that `zoom` and Ken Burns motions move towards. On a video
         /// or image, `"face"` follows a face, and makes `fit` default to `cover`. On a scene or box, a target
         /// follows an element inside it.
@@ -69,12 +66,12 @@ object! {
         follows_face ["focus"]: bool, implied = IsFace;
         /// Magnification inside the box in percent, 100 to 1000. It centres `focus` as far as the edges allow.
         zoom: f64, or "100" = ZOOM;
-    } extra {
-        /// The target in `focus`.
-        focus_target ["focus"]: Vec<Target>, optional = Targets::OfField;
         /// Keeps only the people near the camera, and makes the rest of a video or image transparent. It applies before crops
         /// and colour adjustments. Needs the model `people`.
         remove_background: bool, or "false" = Bool;
+    } derived {
+        /// Hosted dialect: colour adjustments apply after the effects.
+        adjusts_last: bool;
     }
 
     /// A point of a source.
@@ -93,7 +90,6 @@ object! {
         intensity: f64, or "100" = Percent::FROM_ZERO;
         /// Colour range that `chroma_key` makes transparent. The defaults match a green screen.
         chroma_settings: ChromaSettings, or "{}" = Nested::<ChromaSettings>::NEW;
-    } extra {
         /// Animates `intensity`.
         keyframes: EffectKeyframes, optional = Nested::<EffectKeyframes>::NEW;
     }

@@ -1,13 +1,11 @@
 //! The scene element. Its elements follow it in the composition's flat list.
 
-use super::added::Property;
 use super::composition::TRANSITIONS;
 use super::element_list::Children;
-use super::flex::{FlexContainer, FlexContainerGiven};
+use super::flex::FlexContainer;
 use super::shape::BLUR;
-use super::{Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
+use super::{Aspect, Common, Composition, Element, ElementKind, PictureLook, Transition, Visual};
 use crate::composition::Rgba;
-use crate::composition::fields::adapters::Computed;
 use crate::composition::fields::numbers::Percent;
 use crate::composition::fields::object::{Change, object};
 use crate::composition::fields::spelled::COLOR;
@@ -23,14 +21,15 @@ object! {
         background_color: Rgba, or "\"transparent\"" = COLOR;
         /// Volume of all its audio in percent, 0 to 100.
         volume: f64, or "100" = Percent::FROM_ZERO;
-        /// The index of the scene at whose end it starts, until the timeline has resolved that.
-        follows: usize, optional = Computed::<usize>(None);
-        /// Whether it needs no layer of its own outside transitions.
-        is_plain: bool, implied = Computed(Some(false));
-        /// The layout of its elements, if it is a box.
-        flex: FlexContainer, optional = Computed::<FlexContainerGiven>(None);
         /// Blurs what is below its box: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
         backdrop_blur: f64, or "0" = BLUR;
+    } derived {
+        /// The index of the scene at whose end it starts, until the timeline has resolved that.
+        follows: Option<usize>;
+        /// Whether it needs no layer of its own outside transitions.
+        is_plain: bool;
+        /// The layout of its elements, if it is a box.
+        flex: Option<FlexContainer>;
     } including {
         /// Its timing.
         common: Common;
@@ -51,14 +50,14 @@ object! {
 
 impl SceneElement {
     pub(crate) fn has_backdrop(&self) -> bool {
-        self.backdrop_blur > 0.0 || self.visual.track(Property::BackdropBlur).is_some()
+        self.backdrop_blur > 0.0 || self.common.animates(&[Aspect::Backdrop])
     }
 }
 
 impl Element {
     /// Its position in the request, such as `elements[1].elements[0]`.
     pub fn path(&self) -> &str {
-        self.common().path.as_deref().unwrap_or_default()
+        &self.common().path
     }
 
     pub(crate) fn scene(&self) -> Option<&SceneElement> {

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::added::{MAX_BLUR, Property};
+use super::Aspect;
 use super::{Common, Point, Visual};
-use crate::composition::fields::adapters::{Anything, Array, Computed, Replaceable, Synonym};
+use crate::composition::fields::adapters::{Anything, Array, Replaceable, Synonym};
 use crate::composition::fields::animated::{Curves, ascending};
 use crate::composition::fields::css::Viewport;
 use crate::composition::fields::graphics::{Coordinate, Fills, Paths, QrText};
@@ -18,6 +18,8 @@ use crate::composition::path_data::MAX_COORDINATE;
 use crate::composition::time::MediaTime;
 use crate::composition::{Curve, Length, PathData, Rgba};
 
+/// The largest sigma of `filter_blur` and `backdrop_blur`.
+pub(super) const MAX_BLUR: f64 = 500.0;
 pub(super) const BLUR: Viewport<Number> = Viewport(Number {
     min: 0.0,
     max: MAX_BLUR,
@@ -152,12 +154,13 @@ object! {
         points: Vec<Vertex>, optional = Array { of: Nested::<Vertex>::NEW, min: 0, max: MAX_POINTS };
         /// Text of up to 500 bytes that is drawn as a QR code, instead of `path`. `fill` then defaults to black.
         qr: String, optional = QrText;
-        /// Set once validation has converted `points` or `qr` to `path`, which empties `points`.
-        path_fit: PathFit, optional = Computed::<PathFit>(None);
         /// Blurs what is below the shape: the Gaussian sigma in pixels, 0 to 500, or in viewport units.
         backdrop_blur: f64, or "0" = BLUR;
         /// Pixelates what is below the shape: the cell size in pixels, 0 to 500, or in viewport units.
         backdrop_pixelate: f64, or "0" = BLUR;
+    } derived {
+        /// Set once validation has converted `points` or `qr` to `path`, which empties `points`.
+        path_fit: Option<PathFit>;
     } including {
         /// Its timing.
         common: Common [Change::required("duration")];
@@ -206,10 +209,11 @@ object! {
         center: Point, or "{\"x\": 0.5, \"y\": 0.5}" = Nested::<Point>::NEW;
         /// 2 to 64 colour stops, in order of offset.
         stops: Vec<GradientStop>, required = Array { of: Nested::<GradientStop>::NEW, min: 2, max: 64 };
+    } derived {
         /// CSS `to top right` and the like: `angle` applies to a square, which is stretched onto the box.
-        is_diagonal: bool, implied = Computed(Some(false));
+        is_diagonal: bool;
         /// The geometry of a CSS `radial-gradient()`, which replaces `center`.
-        radial: RadialGeometry, optional = Computed::<RadialGeometry>(None);
+        radial: Option<RadialGeometry>;
     }
 
     /// A colour of a gradient.
@@ -225,7 +229,7 @@ impl Shape {
     pub(crate) fn has_backdrop(&self) -> bool {
         self.backdrop_blur > 0.0
             || self.backdrop_pixelate > 0.0
-            || self.visual.track(Property::BackdropBlur).is_some()
+            || self.common.animates(&[Aspect::Backdrop])
     }
 
     /// Whether its outline is computed for the size of its box, so that strokes are in pixels.

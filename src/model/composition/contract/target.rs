@@ -4,9 +4,9 @@
 use serde_json::{Map, Value, json};
 
 use crate::composition::Length;
-use crate::composition::fields::nested::{Items, Nested};
+use crate::composition::fields::nested::Nested;
 use crate::composition::fields::object::{Described, Kind, object};
-use crate::composition::fields::report::{Report, item, member};
+use crate::composition::fields::report::Report;
 use crate::composition::fields::spelled::{NAME, POSITION};
 
 object! {
@@ -26,13 +26,13 @@ object! {
 pub(crate) const MIDDLE: Length = Length::Percent(50.0);
 pub(crate) const CENTRE: (f64, f64) = (0.5, 0.5);
 
-fn is_target(value: &Value) -> bool {
+pub(super) fn is_target(value: &Value) -> bool {
     ["of", "x_anchor", "y_anchor"]
         .iter()
         .any(|name| value.get(name).is_some())
 }
 
-/// A value of kind `K`, or a target, which a hidden member reads. This member then has the field's default, which applies
+/// A value of kind `K`, or a target, which [`super::aim::read`] reads. The member then has the field's default, which applies
 /// while the target has no point.
 pub(super) struct OrTarget<K, T>(pub(super) K, pub(super) T);
 
@@ -61,47 +61,5 @@ impl<K: Kind<Given = T>, T: Sync + PartialEq + Clone + std::fmt::Debug> Kind for
             return Some(self.1.clone());
         }
         self.0.read(value, path, report)
-    }
-}
-
-/// The hidden member of an [`OrTarget`] field, or of a track of such values. It has each target with its keyframe's index.
-pub(super) enum Targets {
-    OfField,
-    OfTrack,
-}
-
-impl Described for Targets {
-    fn is_hidden(&self) -> bool {
-        true
-    }
-
-    fn schema(&self, _: &mut Map<String, Value>) -> Value {
-        json!({})
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        Value::Null
-    }
-}
-
-impl Kind for Targets {
-    type Given = Items<TargetGiven>;
-
-    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Self::Given> {
-        if matches!(self, Self::OfField) {
-            let value = is_target(value).then_some(value)?;
-            return Some(vec![(0, Nested::<Target>::NEW.read(value, path, report)?)]);
-        }
-        let keys = value.as_array()?.iter().enumerate();
-        let aimed = keys.filter(|(_, key)| is_target(&key["value"]));
-        let targets = aimed.filter_map(|(index, key)| {
-            let path = member(&item(path, index), "value");
-            Some((
-                index,
-                Nested::<Target>::NEW.read(&key["value"], &path, report)?,
-            ))
-        });
-        Some(targets.collect())
     }
 }

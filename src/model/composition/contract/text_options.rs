@@ -1,7 +1,7 @@
 //! Counters, word styles and the layout options of a text.
 
 use super::inner_keyframes::CounterKeyframes;
-use crate::composition::fields::adapters::{Computed, Replaceable, Synonym};
+use crate::composition::fields::adapters::{Replaceable, Synonym};
 use crate::composition::fields::animated::Curves;
 use crate::composition::fields::names::{Choice, names};
 use crate::composition::fields::nested::Nested;
@@ -127,11 +127,11 @@ object! {
         /// Uses the separators, grouping and digits of the composition's `locale`, instead of `thousands_separator` and
         /// `decimal_separator`.
         localized: bool, or "false" = Bool;
-        /// The composition's `locale`, if the counter is `localized`.
-        locale: String, optional = Computed::<String>(None);
-    } extra {
         /// Animates the value through several stops, instead of from `from_value` to `to_value`.
         keyframes: CounterKeyframes, optional = Nested::<CounterKeyframes>::NEW;
+    } derived {
+        /// The composition's `locale`, if the counter is `localized`.
+        locale: Option<String>;
     }
 
     /// A word with its own style.

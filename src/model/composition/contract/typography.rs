@@ -9,7 +9,7 @@ use super::{
     BackgroundStyle, CaptionsOutput, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection,
     TextFit, TextTransform,
 };
-use crate::composition::fields::adapters::{Anything, Array, Computed};
+use crate::composition::fields::adapters::{Anything, Array};
 use crate::composition::fields::css::Viewport;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
@@ -144,10 +144,6 @@ object! {
         captions_output: CaptionsOutput, or "\"video\"" = Choice::<CaptionsOutput>::NEW;
         /// Not supported: use `shadow_color` and `shadow_blur`.
         glow: bool, optional = Anything, unsupported;
-        /// Pixels left and right of the lines that a fitted box reserves for the background and the outline.
-        x_inset: f64, implied = Computed(Some(0.0));
-        /// The same above and below the lines.
-        y_inset: f64, implied = Computed(Some(0.0));
         /// Width at which a box with `"width": "auto"` wraps, in pixels or percent of the canvas width. With it, `width`
         /// defaults to `"auto"`.
         max_width: Length, optional = DISTANCE;
@@ -155,13 +151,19 @@ object! {
         overflow_wrap: OverflowWrap, or "\"normal\"" = Choice::<OverflowWrap>::NEW;
         /// Up to 5,000 styled parts that are joined exactly, instead of `text` and `words`.
         spans: Vec<TextSpan>, optional = Array { of: Nested::<TextSpan>::NEW, min: 0, max: 5000 };
-        /// Whether `words` holds the request's `spans`, which cover the whole text.
-        has_spans: bool, implied = Computed(Some(false));
         /// Repeats the text in one line that scrolls through the element's box, as a ticker.
         marquee: Marquee, optional = Nested::<Marquee>::NEW;
-        /// The composition's `locale`, if that affects `text_transform`. Private-use subtags hold what the language and
-        /// the cue decide about glyph forms and direction.
-        case_locale: String, optional = Computed::<String>(None);
+    } derived {
+        /// Pixels left and right of the lines that a fitted box reserves for the background and the outline.
+        x_inset: f64;
+        /// The same above and below the lines.
+        y_inset: f64;
+        /// Whether `words` holds the request's `spans`, which cover the whole text.
+        has_spans: bool;
+        /// The composition's `locale`, if that affects `text_transform`.
+        case_locale: Option<String>;
+        /// What its language, and the cue of a page, decide about glyph forms and direction.
+        writing: Writing;
     }
 
     /// Word-by-word (karaoke) caption animation.
@@ -239,10 +241,7 @@ impl TextStyle {
             follow: None,
             ..self.clone()
         };
-        style.set_writing(&Writing {
-            has_spoken_forms: false,
-            ..self.writing()
-        });
+        style.writing.has_spoken_forms = false;
         style
     }
 

@@ -4,13 +4,13 @@ use shaders::catalogue;
 use shaders::programs::frame::MaskShape;
 
 use super::Z_INDEX;
-use super::flex::Extras;
-use super::motion_blur::{Exposure, IsBlurred};
-use super::names::{Easing, MotionScope};
+use super::flex::FlexItem;
+use super::motion_blur::Exposure;
+use super::names::MotionScope;
 use super::shape::{BLUR, OffsetRotate};
-use super::target::{MIDDLE, OrTarget, Target, Targets};
-use crate::composition::fields::adapters::{Computed, Replaceable};
-use crate::composition::fields::animated::{EasingOrCurve, OtherCurve};
+use super::target::{MIDDLE, OrTarget};
+use crate::composition::fields::adapters::Replaceable;
+use crate::composition::fields::animated::Curves;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
 use crate::composition::fields::numbers::{Bool, Number, Percent, Seconds};
@@ -90,34 +90,28 @@ object! {
         /// `auto` adds the direction of `offset_path` to `z_rotation`.
         offset_rotate: OffsetRotate, or "\"none\"" = Choice::<OffsetRotate>::NEW;
         /// Smears the element along its movement. It defaults to that of its scene, its box or the composition.
-        motion_blur: bool, optional = IsBlurred;
-        /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
-        is_centered: bool, implied = Computed(Some(false));
-        /// Whether it is a backdrop filter whose `z_index` the request states.
-        has_z_index: bool, implied = Computed(Some(false));
+        motion_blur: f64, optional = Exposure;
         /// Masks the element to a shape in the largest centred square of its box. Border and shadow follow the mask.
         mask_shape: MaskShape, optional = Choice::<MaskShape>::NEW;
         /// `id` of a visual element in the same list that masks this one, and is not drawn itself.
         mask: String, optional = SIBLING_ID;
         /// Where the element shows: where its `mask` is opaque (`alpha`) or bright (`luminance`), or the opposite.
         mask_mode: catalogue::MaskMode, or "\"alpha\"" = Choice::<catalogue::MaskMode>::NEW;
-        /// The index of the element whose `mask` it is.
-        masked_element: usize, optional = Computed::<usize>(None);
         /// Scale around the anchor, in percent. It multiplies `x_scale` and `y_scale`.
         scale: f64, or "\"100%\"" = FACTOR;
-    } extra {
         /// Blurs the finished element beyond its box, as CSS `filter: blur()`: the Gaussian sigma in pixels, 0 to 500, or in
         /// viewport units.
         filter_blur: f64, or "0" = BLUR;
-        /// The target in `x`.
-        x_target ["x"]: Vec<Target>, optional = Targets::OfField;
-        /// The target in `y`.
-        y_target ["y"]: Vec<Target>, optional = Targets::OfField;
-        /// That of `motion_blur`.
-        exposure ["motion_blur"]: f64, optional = Exposure;
+    } derived {
+        /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
+        is_centered: bool;
+        /// Whether it is a backdrop filter whose `z_index` the request states.
+        has_z_index: bool;
+        /// The index of the element whose `mask` it is.
+        masked_element: Option<usize>;
     } including {
-        /// Its layout, if it is a box or in one, and its `extra` fields.
-        item: Option<Extras>;
+        /// Its layout, if it is a box or in one.
+        item: Option<FlexItem>;
     }
 
     /// An entrance, exit, loop or Ken Burns animation.
@@ -133,9 +127,7 @@ object! {
         duration: MediaTime, optional = SecondsOrPercent(Seconds::LENGTH);
         /// Easing curve: a name, or Bézier control points `[x1, y1, x2, y2]`. Types with their own curve, such as springs
         /// and most loops, ignore it.
-        easing: Easing, or "\"ease_in_out\"" = EasingOrCurve;
-        /// An easing that `Easing` cannot hold. It replaces `easing`.
-        curve ["easing"]: Curve, optional = OtherCurve;
+        easing: Curve, or "\"ease_in_out\"" = Curves;
         /// Plays the motion as an exit instead of an entrance.
         reversed: bool, or "false" = Bool;
         /// Animates the whole element, or a text by character, word or line.

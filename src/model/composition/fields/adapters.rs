@@ -1,6 +1,4 @@
-//! Kinds that wrap other kinds, and members that are not plain JSON fields.
-
-use std::fmt::Debug;
+//! Kinds that wrap other kinds.
 
 use serde_json::{Map, Value, json};
 
@@ -9,36 +7,6 @@ use super::object::{Described, Kind};
 use super::references::Referent;
 use super::report::Report;
 use crate::composition::ViolationCode;
-
-/// A member that is derived after reading, with its initial value.
-pub(crate) struct Computed<T>(pub(crate) Option<T>);
-
-impl<T: Sync> Described for Computed<T> {
-    fn is_hidden(&self) -> bool {
-        true
-    }
-
-    fn schema(&self, _: &mut Map<String, Value>) -> Value {
-        json!({})
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        Value::Null
-    }
-}
-
-impl<T: Sync + PartialEq + Clone + Debug> Kind for Computed<T> {
-    type Given = T;
-
-    fn read(&self, _: &Value, _: &str, _: &mut Report<'_>) -> Option<T> {
-        self.implied()
-    }
-
-    fn implied(&self) -> Option<T> {
-        self.0.clone()
-    }
-}
 
 /// Any value of a field that is rejected by name.
 pub(crate) struct Anything;

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::adapters::Array;
 use super::misfit::{Misfit, keep};
-use super::names::{Choice, Named as _};
+use super::names::Choice;
 use super::nested::Nested;
 use super::numbers::{Number, Seconds};
 use super::object::{Described, Kind, Object, Part, read, reader_except};
@@ -15,7 +15,7 @@ use super::report::{Report, item, member};
 use super::schema::{object_schema, reference};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Curve, CurveName, Easing, Focus, KeyTime, Keyframe, RelativeDuration, RelativeEnd, Share,
+    Curve, CurveName, Focus, KeyTime, Keyframe, RelativeDuration, RelativeEnd, Share,
     ViolationCode, WarningCode,
 };
 
@@ -75,60 +75,6 @@ impl Kind for Curves {
             path,
             report,
         )
-    }
-}
-
-fn css_easing(value: &Value) -> Option<Easing> {
-    Easing::all().find(|easing| value.as_str() == Some(easing.name()))
-}
-
-/// Any of [`Curves`]. The member of kind [`OtherCurve`] checks and holds those that are not an [`Easing`].
-pub(crate) struct EasingOrCurve;
-
-impl Described for EasingOrCurve {
-    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
-        Curves.schema(definitions)
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        Curves.another()
-    }
-}
-
-impl Kind for EasingOrCurve {
-    type Given = Easing;
-
-    fn read(&self, value: &Value, _: &str, _: &mut Report<'_>) -> Option<Easing> {
-        Some(css_easing(value).unwrap_or(Easing::EaseInOut))
-    }
-}
-
-/// The second member of an [`EasingOrCurve`] field.
-pub(crate) struct OtherCurve;
-
-impl Described for OtherCurve {
-    fn is_hidden(&self) -> bool {
-        true
-    }
-
-    fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
-        Curves.schema(definitions)
-    }
-
-    #[cfg(test)]
-    fn another(&self) -> Value {
-        Curves.another()
-    }
-}
-
-impl Kind for OtherCurve {
-    type Given = Curve;
-
-    fn read(&self, value: &Value, path: &str, report: &mut Report<'_>) -> Option<Curve> {
-        Curves
-            .read(value, path, report)
-            .filter(|_| css_easing(value).is_none())
     }
 }
 

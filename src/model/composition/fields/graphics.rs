@@ -144,7 +144,7 @@ impl Kind for Gradients {
             });
             let parsed = keep(parsed, path, report)?;
             let mut gradient = read::<Gradient>(&parsed.object, path, report)?;
-            (gradient.is_diagonal, gradient.radial) = (Some(parsed.is_diagonal), parsed.radial);
+            (gradient.is_diagonal, gradient.radial) = (parsed.is_diagonal, parsed.radial);
             return Some(gradient);
         }
         let gradient = read::<Gradient>(value, path, report)?;

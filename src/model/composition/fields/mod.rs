@@ -48,6 +48,8 @@ whole![
     super::PathFit,
     super::RadialGeometry,
     super::RelativeDuration,
+    super::Writing,
+    super::aim::Aim,
     bool,
     i8,
     i32,

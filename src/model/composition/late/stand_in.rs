@@ -121,7 +121,7 @@ fn missing_captions(composition: &Composition, phrase: &Phrase) -> Option<Elemen
         "",
         &mut Report::new(&Limits::none()),
     )?)?;
-    text.common.path = Some(phrase.field_path());
+    text.common.path = phrase.field_path();
     Some(Element {
         index: composition.elements.len(),
         kind: ElementKind::Text(text),

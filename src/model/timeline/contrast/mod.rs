@@ -21,7 +21,9 @@ use super::placeholder::STAND_IN_DIGEST;
 use super::slips::Known;
 use super::visibility::text_edges;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Rgba, Size, TextStyle, Warning, WarningCode};
+use crate::composition::{
+    Aspect, Element, ElementKind, Rgba, Size, TextStyle, Warning, WarningCode,
+};
 use crate::scene::{Evaluated, Homography};
 
 /// The lowest contrast ratio without a warning.
@@ -204,9 +206,7 @@ fn is_plain_text(element: &Element) -> bool {
     let ElementKind::Text(text) = &element.kind else {
         return false;
     };
-    let changes_color = text.common.keyframes.as_ref().is_some_and(|keys| {
-        keys.text_color.is_some() || keys.stroke_color.is_some() || keys.background_color.is_some()
-    });
+    let changes_color = text.common.animates(&[Aspect::Paint]);
     let is_visible = |color: Rgba| color.a > 0;
     let has_shadow = text
         .visual

@@ -1,7 +1,7 @@
 //! The warning about an isolated box that cuts off a resting child, although nothing asked it to clip.
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Motion, Primitive, Warning, WarningCode};
+use crate::composition::{Aspect, Element, ElementKind, Motion, Primitive, Warning, WarningCode};
 use crate::scene::Homography;
 use crate::timeline::drawn::{self, Edges, both, clipped, grown, intersection};
 use crate::timeline::evaluate::content_area;
@@ -39,8 +39,7 @@ impl Survey<'_> {
         let mut passages = timeline.passages.iter();
         let is_isolated =
             !element.is_plain_box() || passages.any(|passage| passage.touches(element.index));
-        let keys = element.common().keyframes.as_ref();
-        let is_reveal = keys.is_some_and(|keys| keys.width.is_some() || keys.height.is_some());
+        let is_reveal = element.common().animates(&[Aspect::Width, Aspect::Height]);
         if !is_isolated || is_reveal || element.shows_overflow() || element.asks_to_clip() {
             return None;
         }
@@ -167,9 +166,8 @@ impl Survey<'_> {
 
 /// Whether an element moves through its box, as a ticker or a reel of digits does.
 fn travels(element: &Element) -> bool {
-    let keys = element.common().keyframes.as_ref();
     let moves = |motion: &Motion| motion.custom.is_some();
-    keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some())
+    element.common().animates(&[Aspect::Position])
         || element.offset_path().is_some()
         || element
             .visual()

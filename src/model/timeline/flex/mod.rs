@@ -19,7 +19,9 @@ use serde::{Deserialize, Serialize};
 
 use super::slips::Known;
 use super::{TextMeasure, Timeline, text_fit};
-use crate::composition::{Element, ElementKind, Length, Size, Visual, Warning, WarningCode};
+use crate::composition::{
+    Aspect, Element, ElementKind, Length, Size, Visual, Warning, WarningCode,
+};
 use reflow::Reflow;
 use tree::{Placed, Tree};
 
@@ -96,12 +98,11 @@ impl Timeline {
         let is_sized = element
             .visual()
             .is_some_and(|visual| visual.width != Size::Auto && visual.height != Size::Auto);
-        let keys = element.common().keyframes.as_ref();
         !element.is_in_flow()
             && (is_sized
                 || element.offset_path().is_some()
                 || self.scrolls(element)
-                || keys.is_some_and(|keys| keys.x.is_some() || keys.y.is_some()))
+                || element.common().animates(&[Aspect::Position]))
     }
 
     /// Whether an element slides for at least half of its duration, as credits do.
@@ -230,7 +231,7 @@ pub(super) fn place(visual: &mut Visual, [x, y, width, height]: [f64; 4]) {
 pub(super) fn adopt(element: &mut Element, resolved: &Element) -> Option<()> {
     let visual = element
         .visual_mut()
-        .filter(|visual| visual.flex_item().is_some())?;
+        .filter(|visual| visual.item.is_some())?;
     let laid_out = resolved.visual()?;
     visual.x = laid_out.x;
     visual.y = laid_out.y;

@@ -125,7 +125,7 @@ impl Timeline {
 
         let own = grown([0.0, 0.0, size.0, size.1], (inner.reach(), inner.reach()));
         let children = self.child_bounds(element, self.time_of(frame.0), Extent::Raster);
-        let blur = filter_blur::reach(scene.visual.added().filter_blur);
+        let blur = filter_blur::reach(scene.visual.filter_blur);
         let edges = edges_in_view(layer, own, &children, blur, outer)?;
         let shown = (edges[2] - edges[0], edges[3] - edges[1]);
         let (width, height) = self.output_view().pixels();

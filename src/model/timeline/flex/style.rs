@@ -23,7 +23,7 @@ pub(super) fn of_canvas((width, height): (f64, f64)) -> Style {
 /// `direction` is that of the parent. `None`: the element is neither a box nor in one.
 pub(super) fn of_element(element: &Element, direction: taffy::FlexDirection) -> Option<Style> {
     let visual = element.visual()?;
-    let item = visual.flex_item()?;
+    let item = visual.item.as_ref()?;
     let keys = element.common().keyframes.as_ref();
     let keyed_width = keys.and_then(|keys| keyframes::last(&keys.width));
     let keyed_height = keys.and_then(|keys| keyframes::last(&keys.height));

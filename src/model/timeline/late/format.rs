@@ -198,7 +198,7 @@ fn is_animated(element: &Element) -> bool {
         | ElementKind::Shape(_) => false,
     };
     by_kind
-        || element.common().keyframes.is_some()
+        || element.is_animated()
         || element
             .visual()
             .is_some_and(|visual| !visual.motion.is_empty())

@@ -81,7 +81,7 @@ fn black_matte(element: &Element, mask: &Element) -> Option<Warning> {
         _ => return None,
     };
     let is_black = |color: Rgba| color.a == 0 || color.r.max(color.g).max(color.b) <= BLACK;
-    (mask.common().keyframes.is_none() && colors.into_iter().flatten().all(is_black)).then(|| {
+    (!mask.is_animated() && colors.into_iter().flatten().all(is_black)).then(|| {
         let message = format!("the mask {} is black, so it has no luminance; make it white, or set mask_mode to {remedy:?}", mask.path());
         Warning::of(format!("{}.mask", element.path()), WarningCode::FieldWithoutEffect, message)
     })

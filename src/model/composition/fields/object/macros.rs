@@ -8,11 +8,8 @@
 ///     Whole / Given = "name", tagged {
 ///         /// A sentence for documents.
 ///         field ["name in JSON, if it is another"]: Type, presence = kind, unsupported;
-///     } extra {
-///         /// A field that a released struct cannot gain. Only `Given` has it, and `check::extras` moves it from there.
-///         field: Type, presence = kind;
-///     } private {
-///         /// A member of a struct that callers cannot build. It has no field, and starts as its default.
+///     } derived {
+///         /// A member without a field. It starts as its default, and validation or the timeline sets it.
 ///         member: Type;
 ///     } late {
 ///         /// A field without a member, which numbers replace once the sources are probed.
@@ -31,18 +28,12 @@ macro_rules! object {
         $(#[doc = $about:literal])+
         $whole:ident / $given:ident = $name:literal $(, $tagged:ident)? {
             $(
-                $(#[doc = $doc:literal])+
+                $(#[doc = $doc:expr])+
                 $field:ident $([$json:literal])? : $type:ty, $presence:ident $($default:literal)?
                     = $kind:expr $(, $support:ident)? ;
             )*
-        } $(extra {
-            $(
-                $(#[doc = $extra_doc:literal])+
-                $extra:ident $([$extra_json:literal])? : $extra_type:ty, $extra_presence:ident $($extra_default:literal)?
-                    = $extra_kind:expr;
-            )*
-        })? $(private {
-            $( $(#[doc = $private_doc:literal])+ $private:ident : $private_type:ty; )*
+        } $(derived {
+            $( $(#[doc = $derived_doc:literal])+ $derived:ident : $derived_type:ty; )*
         })? $(late {
             $( $(#[doc = $late_doc:literal])+ $late:ident = $late_kind:expr; )*
         })? $(including {
@@ -57,15 +48,14 @@ macro_rules! object {
         pub struct $whole {
             $( $(#[doc = $doc])+ pub $field: $crate::composition::fields::object::member_type!($presence $type), )*
             $($( $(#[doc = $group_doc])+ pub $group: $part, )*)?
-            $($( $(#[doc = $private_doc])+ #[serde(default)] pub(crate) $private: $private_type, )*)?
+            $($( $(#[doc = $derived_doc])+ pub $derived: $derived_type, )*)?
         }
 
         /// The same while it is checked: what is wrong or left out is missing.
         #[derive(Debug, Clone, PartialEq)]
         pub(crate) struct $given {
             $( pub(crate) $field: Option<<$type as $crate::composition::fields::object::Part>::Given>, )*
-            $($( pub(crate) $extra: Option<<$extra_type as $crate::composition::fields::object::Part>::Given>, )*)?
-            $($( pub(crate) $private: $private_type, )*)?
+            $($( pub(crate) $derived: <$derived_type as $crate::composition::fields::object::Part>::Given, )*)?
             $($( pub(crate) $group: <$part as $crate::composition::fields::object::Part>::Given, )*)?
         }
 
@@ -79,7 +69,7 @@ macro_rules! object {
                         $presence $type, given.$field
                     ), )*
                     $($( $group: <$part as Part>::build(given.$group)?, )*)?
-                    $($( $private: given.$private, )*)?
+                    $($( $derived: <$derived_type as Part>::build(given.$derived)?, )*)?
                 })
             }
         }
@@ -96,12 +86,6 @@ macro_rules! object {
                         is_rendered: $crate::composition::fields::object::support!($($support)?),
                         kind: $crate::composition::fields::object::described::<$type, _>(&$kind),
                     }, )* $($( $crate::composition::fields::object::Field {
-                        name: $crate::composition::fields::object::json_name!($extra $($extra_json)?),
-                        doc: concat!($($extra_doc),+),
-                        presence: $crate::composition::fields::object::presence!($extra_presence $($extra_default)?),
-                        is_rendered: true,
-                        kind: $crate::composition::fields::object::described::<$extra_type, _>(&$extra_kind),
-                    }, )*)? $($( $crate::composition::fields::object::Field {
                         name: stringify!($late),
                         doc: concat!($($late_doc),+),
                         presence: $crate::composition::fields::object::Presence::Optional,
@@ -125,12 +109,7 @@ macro_rules! object {
                         static USUAL: std::sync::OnceLock<Option<Given>> = std::sync::OnceLock::new();
                         reader.next(&mut fields, &$kind, &USUAL)
                     }, )*
-                    $($( $extra: {
-                        type Given = <$extra_type as $crate::composition::fields::object::Part>::Given;
-                        static USUAL: std::sync::OnceLock<Option<Given>> = std::sync::OnceLock::new();
-                        reader.next(&mut fields, &$extra_kind, &USUAL)
-                    }, )*)?
-                    $($( $private: Default::default(), )*)?
+                    $($( $derived: Default::default(), )*)?
                     $($( $group: reader.group::<$part>(const { &[$($($change),*)?] }), )*)?
                 }
             }

@@ -1,0 +1,131 @@
+//! The rules by which a track gives its member a value, and the structs that have such members.
+
+use super::{
+    Element, ElementKind, Fill, Keyframe, Length, PictureLook, Rgba, SceneElement, Shape, Size,
+    TextStyle, Visual,
+};
+
+/// A time in an element, with the lengths that percentages refer to.
+pub(crate) struct Sample {
+    /// From the element's start.
+    pub(crate) seconds: f64,
+    /// The width and height of its container.
+    pub(crate) canvas: (f64, f64),
+    /// That of its box. `None`: it is not known yet, because it depends on other keyframes.
+    pub(crate) shorter_side: Option<f64>,
+}
+
+impl Sample {
+    pub(crate) fn number(&self, keys: &[Keyframe<f64>]) -> Option<f64> {
+        Keyframe::interpolate(keys, self.seconds, |value| value)
+    }
+
+    /// Easing may overshoot, so the value is clamped to the field's range.
+    pub(crate) fn within(&self, keys: &[Keyframe<f64>], min: f64, max: f64) -> Option<f64> {
+        Some(self.number(keys)?.clamp(min, max))
+    }
+
+    /// An overshoot does not mirror the element.
+    pub(super) fn scale(&self, keys: &[Keyframe<f64>]) -> Option<f64> {
+        let mirrors = keys.iter().any(|key| key.value < 0.0);
+        self.within(keys, if mirrors { f64::MIN } else { 0.0 }, f64::MAX)
+    }
+
+    fn pixels(&self, keys: &[Keyframe<Length>], axis: f64, min: f64) -> Option<Length> {
+        let pixels = Keyframe::interpolate(keys, self.seconds, |length| length.pixels(axis))?;
+        Some(Length::Px(pixels.max(min)))
+    }
+
+    pub(super) fn x(&self, keys: &[Keyframe<Length>]) -> Option<Length> {
+        self.pixels(keys, self.canvas.0, f64::MIN)
+    }
+
+    pub(super) fn y(&self, keys: &[Keyframe<Length>]) -> Option<Length> {
+        self.pixels(keys, self.canvas.1, f64::MIN)
+    }
+
+    pub(super) fn width(&self, keys: &[Keyframe<Length>]) -> Option<Size> {
+        self.pixels(keys, self.canvas.0, 0.0).map(Size::Length)
+    }
+
+    pub(super) fn height(&self, keys: &[Keyframe<Length>]) -> Option<Size> {
+        self.pixels(keys, self.canvas.1, 0.0).map(Size::Length)
+    }
+
+    /// A length of at least `min` pixels, whose percentages refer to the box's shorter side.
+    pub(super) fn of_box(&self, keys: &[Keyframe<Length>], min: f64) -> Option<Length> {
+        self.pixels(keys, self.shorter_side?, min)
+    }
+
+    pub(super) fn point(&self, keys: &[Keyframe<(f64, f64)>]) -> Option<(f64, f64)> {
+        let x = Keyframe::interpolate(keys, self.seconds, |point| point.0)?;
+        let y = Keyframe::interpolate(keys, self.seconds, |point| point.1)?;
+        Some((x, y))
+    }
+
+    pub(super) fn color(&self, keys: &[Keyframe<Rgba>]) -> Option<Rgba> {
+        Keyframe::color(keys, self.seconds)
+    }
+
+    pub(super) fn fill(&self, keys: &[Keyframe<Rgba>]) -> Option<Fill> {
+        self.color(keys).map(Fill::Solid)
+    }
+}
+
+/// What keyframes are applied to: an element, or only its placement. A part that it lacks is `None`.
+pub(crate) trait Animated {
+    fn visual(&mut self) -> Option<&mut Visual>;
+
+    fn look(&mut self) -> Option<&mut PictureLook> {
+        None
+    }
+
+    fn text(&mut self) -> Option<&mut TextStyle> {
+        None
+    }
+
+    fn shape(&mut self) -> Option<&mut Shape> {
+        None
+    }
+
+    fn scene(&mut self) -> Option<&mut SceneElement> {
+        None
+    }
+}
+
+impl Animated for Visual {
+    fn visual(&mut self) -> Option<&mut Visual> {
+        Some(self)
+    }
+}
+
+impl Animated for Element {
+    fn visual(&mut self) -> Option<&mut Visual> {
+        self.visual_mut()
+    }
+
+    fn look(&mut self) -> Option<&mut PictureLook> {
+        self.look_mut()
+    }
+
+    fn text(&mut self) -> Option<&mut TextStyle> {
+        match &mut self.kind {
+            ElementKind::Text(text) => Some(&mut text.style),
+            _ => None,
+        }
+    }
+
+    fn shape(&mut self) -> Option<&mut Shape> {
+        match &mut self.kind {
+            ElementKind::Shape(shape) => Some(shape),
+            _ => None,
+        }
+    }
+
+    fn scene(&mut self) -> Option<&mut SceneElement> {
+        match &mut self.kind {
+            ElementKind::Scene(scene) => Some(scene),
+            _ => None,
+        }
+    }
+}
