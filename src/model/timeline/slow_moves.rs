@@ -50,8 +50,8 @@ impl Timeline {
         for (track, axis, scale) in [
             (&keys.x, canvas.0, 1.0),
             (&keys.y, canvas.1, 1.0),
-            (&keys.width, canvas.0, x_scale),
-            (&keys.height, canvas.1, y_scale),
+            (&keys.width, canvas.0, x_scale * leverage(visual.x_anchor)),
+            (&keys.height, canvas.1, y_scale * leverage(visual.y_anchor)),
         ] {
             movement.add(track.as_deref(), |length: Length| {
                 length.pixels(axis) * scale
@@ -63,6 +63,8 @@ impl Timeline {
             // Animated factors would multiply each other's speed.
             1 if keys.width.is_none() && keys.height.is_none() => {
                 let (width, height) = self.placement(element)?.size;
+                let width = reach(visual.x_anchor, width);
+                let height = reach(visual.y_anchor, height);
                 let both = (width * visual.x_scale.abs()).max(height * visual.y_scale.abs());
                 for (track, length) in
                     scales
@@ -106,6 +108,20 @@ impl Element {
     /// Whether it is a shape with keyframes, the only kind that is stepped.
     pub(super) fn is_keyframed_shape(&self) -> bool {
         matches!(self.kind, ElementKind::Shape(_)) && self.common().keyframes.is_some()
+    }
+}
+
+/// The length of a `side`, or the distance from the `anchor` to its farther end if that is more.
+fn reach(anchor: Length, side: f64) -> f64 {
+    let anchor = anchor.pixels(side);
+    side.max(anchor).max(side - anchor)
+}
+
+/// The most that an edge moves when its side grows by one unit. An anchor in percent moves with that side.
+fn leverage(anchor: Length) -> f64 {
+    match anchor {
+        Length::Percent(_) => reach(anchor, 1.0),
+        Length::Px(_) => 1.0,
     }
 }
 
@@ -215,6 +231,26 @@ mod tests {
                     moves(&edges) <= most_moves,
                     "{field}, {easing}: {}",
                     moves(&edges)
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_small_shape_with_a_distant_anchor_moves_as_fast_as_its_edges() {
+        for (field, values, anchor, travel) in [
+            ("scale", [100.0, 160.0], json!(-300), 308.0 * 0.6),
+            ("x_scale", [100.0, 160.0], json!(308), -300.0 * 0.6),
+            ("width", [8.0, 12.0], json!("-4000%"), 4.0 * 41.0),
+        ] {
+            let mut dot = bar(field, values, "linear");
+            dot["x"] = json!(if travel > 0.0 { 20 } else { 620 });
+            dot["width"] = json!(8);
+            dot["x_anchor"] = anchor;
+            for [from, to] in edges(json!([dot]), 1.0).array_windows() {
+                assert!(
+                    (to - from - travel / 600.0).abs() < 1e-6,
+                    "{field}: {from} to {to}"
                 );
             }
         }
