@@ -69,3 +69,31 @@ fn a_push_in_starts_as_sharp_as_a_still_scene_and_shows_no_seam() {
         );
     }
 }
+
+#[test]
+fn text_does_not_jump_where_a_height_or_a_reflow_moves_it() {
+    let text = json!({"type": "text", "text": "HHHH", "font_size": 21, "duration": 2});
+    let track = json!([{"time": 0, "value": 60}, {"time": 2, "value": 68}]);
+    let at_top = with(text.clone(), &json!({"y": 0, "y_anchor": 0}));
+    let growing = json!({"type": "scene", "keyframes": {"height": track}, "elements": [at_top]});
+    let spacer = json!({"type": "shape", "shape": "rectangle", "fill": "none", "time": 0.1, "width": 8, "height": 4});
+    let reflowing = |elements| json!({"type": "box", "duration": 2, "flex_direction": "column", "reflow": 1.8, "elements": elements});
+    for moving in [
+        growing,
+        reflowing(json!([text, spacer])),
+        with(
+            reflowing(json!([spacer, text])),
+            &json!({"y": 20, "y_anchor": 0}),
+        ),
+    ] {
+        let composition = canvas(&[moving]);
+        let heights = Vec::from_iter((0..20).map(|index| centroid(&frame(&composition, index))));
+        assert!((heights[19] - heights[0]).abs() > 1.8, "{composition}");
+        for pair in heights.windows(2) {
+            assert!(
+                (pair[1] - pair[0]).abs() < 0.8,
+                "{heights:?} in {composition}"
+            );
+        }
+    }
+}

@@ -20,16 +20,29 @@ impl Timeline {
         let is_aligned = is_upright && (resting.d - detail).abs() < 1e-9;
         let between = ancestors().take(depth);
         let offsets = between.filter_map(|scene| Some(self.placement(scene)?.transform.f));
-        let top = (resting.f + offsets.sum::<f64>()) * scale;
+        // A reflow also moves the text within its box, so its grid is that of the first layout.
+        let first = self.composition.elements.get(text.index)?;
+        let own = match self.placement(first).filter(|_| text.is_reflowed()) {
+            Some(placement) => placement.transform.f,
+            None => resting.f,
+        };
+        let top = (own + offsets.sum::<f64>()) * scale;
         let phase = if is_aligned { top - top.floor() } else { 0.0 };
         Some(BaselineGrid::new(detail * scale, phase))
     }
 
-    /// Whether the transform, `zoom` or `focus` of a scene or box is animated.
+    /// Whether the transform, height, layout, `zoom` or `focus` of a scene or box is animated.
     fn moves_content(&self, scene: &Element) -> bool {
-        let aspects = [Aspect::Position, Aspect::Scale, Aspect::Zoom, Aspect::Focus];
+        let aspects = [
+            Aspect::Position,
+            Aspect::Height,
+            Aspect::Scale,
+            Aspect::Zoom,
+            Aspect::Focus,
+        ];
         let motions = scene.visual().map_or(&[][..], |visual| &visual.motion);
         scene.common().animates(&aspects)
+            || scene.is_reflowed()
             || motions.iter().any(moves)
             || scene.offset_path().is_some()
             || self.composition.is_grouped(scene)

@@ -220,7 +220,7 @@ impl Composition {
         element.is_animated()
             || element.offset_path().is_some()
             || self.is_grouped(element)
-            || element.flex_item().is_some_and(|item| item.is_reflowed)
+            || element.is_reflowed()
     }
 
     pub(crate) fn is_grouped(&self, element: &Element) -> bool {

@@ -198,6 +198,11 @@ impl Element {
         self.visual().is_some_and(Visual::is_in_flow)
     }
 
+    /// Whether a `reflow` in its tree of boxes may move it.
+    pub(crate) fn is_reflowed(&self) -> bool {
+        self.flex_item().is_some_and(|item| item.is_reflowed)
+    }
+
     /// Whether it is a box that is drawn directly on its parent's canvas.
     pub(crate) fn is_plain_box(&self) -> bool {
         self.scene()

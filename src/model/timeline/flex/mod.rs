@@ -51,7 +51,7 @@ impl Timeline {
 
     fn lay_out_tree(&mut self, members: &[usize], measure: &dyn TextMeasure) {
         let root = &self.composition.elements[members[0]];
-        let is_reflowed = root.flex_item().is_some_and(|item| item.is_reflowed);
+        let is_reflowed = root.is_reflowed();
         let (width, _) = self.canvas_of(root);
         for index in members {
             if let ElementKind::Text(text) = &mut self.composition.elements[*index].kind {
