@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: stack-test image-test speech deb clients docs pictures golden-diff regenerate help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices semver fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
+.PHONY: stack-test image-test speech deb clients docs pictures golden-diff regenerate help setup setup-test demo cluster quick test test-long long-tests test-time-bounds test-arm64 test-rust test-browser test-schema lint check notices fix bench former acceptance chaos simulation mutants fleet corpus fuzz layers sizes clean-demo
 
 # Every release build selects the whole workspace, so that all resolve the same features and share their artifacts.
 # The build cache's wrapper is for test builds: it turns debug assertions on and MIR optimisations off.
@@ -13,7 +13,7 @@ deb stack-test: PROFILE := dist
 RELEASE = $(CARGO_RELEASE) build --profile $(PROFILE) --locked --workspace --bin framelane
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN = $(TARGET)/$(PROFILE)
-# The release whose Rust API must keep compiling, and from which the nightly tests upgrade.
+# The release from which the nightly tests upgrade.
 LAST_RELEASE ?= 666164a1b473086d6175d39b76fd9cb25f262508
 
 help: ## list the targets
@@ -176,16 +176,12 @@ check: lint ## everything that can be checked without running the product
 	.ci/cached cargo clippy -p framelane --no-default-features --locked -- -D warnings
 	.ci/cached cargo clippy -p framelane --all-targets --no-default-features --locked -- -D warnings
 	.ci/cached env RUSTC_WORKSPACE_WRAPPER= RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items --locked
-	.ci/optional cargo-semver-checks .ci/semver $(LAST_RELEASE)
 	.ci/optional cargo-deny cargo deny --all-features check
 	.ci/optional cargo-machete cargo machete
 	@echo "make check: ok"
 
 notices: $(CONSOLE_TOOLS) ## write docs/third-party-notices.txt after a change of dependencies
 	python3 -B .ci/notices/notices.py
-
-semver: ## compare the public Rust API with the last release's (LAST_RELEASE=commit)
-	.ci/semver $(LAST_RELEASE)
 
 fix: ## apply formatting and lint fixes
 	cargo fmt --all

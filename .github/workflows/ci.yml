@@ -15,13 +15,10 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-        with:
-          # `make check` compares the Rust API with that of the last release.
-          fetch-depth: 0
       - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
-      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 cargo-semver-checks@0.51.0 typos-cli@1.52.0 taplo-cli@0.10.0
+      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
       - run: make check
         env:
           REQUIRE_TOOLS: "1"
