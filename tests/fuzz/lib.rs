@@ -24,7 +24,7 @@ use framelane_model::composition::{
 use framelane_model::plan::{Plan, RequestObject};
 use framelane_model::scene::Rect;
 use framelane_model::template::{Missing, Table, Template};
-use framelane_model::timeline::{Source, TextBlock, TextMeasure, Timeline, subtitles};
+use framelane_model::timeline::{FakeMeasure, Source, TextBlock, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
 use framelane_types::{Digest, FrameRate};
 
@@ -280,8 +280,8 @@ pub fn captions_of_files(bytes: &[u8]) {
 /// Every text is as high as its font.
 struct Lines;
 
-impl TextMeasure for Lines {
-    fn measure(&self, style: &TextStyle, _: f64) -> TextBlock {
+impl FakeMeasure for Lines {
+    fn block(&self, style: &TextStyle, _: f64) -> TextBlock {
         TextBlock {
             digest: Digest([0; 32]),
             height: style.font_size,

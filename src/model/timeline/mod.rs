@@ -20,6 +20,7 @@ mod drawn;
 #[cfg(test)]
 mod easing_tests;
 mod evaluate;
+mod fake_measure;
 mod filter_blur;
 mod flex;
 mod follow;
@@ -114,6 +115,7 @@ pub use crate::scene::Evaluated;
 pub use boxes::{ElementBox, ElementSpan, FrameLayout};
 pub use cues::Caption;
 pub use cuts::Removed;
+pub use fake_measure::FakeMeasure;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
 #[doc(hidden)]

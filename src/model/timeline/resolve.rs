@@ -100,21 +100,15 @@ pub trait TextMeasure {
     /// The lines of `style` when broken to `width` pixels.
     fn measure(&self, style: &TextStyle, width: f64) -> TextBlock;
 
-    /// Pixels from the top of the first line to its baseline. The default assumes an ascent of 0.8 em and a descent of 0.2 em.
-    fn baseline(&self, style: &TextStyle, _width: f64) -> f64 {
-        style.font_size * (style.leading / 2.0 + 0.3)
-    }
+    /// Pixels from the top of the first line to its baseline.
+    fn baseline(&self, style: &TextStyle, width: f64) -> f64;
 
-    /// Pixels by which glyphs and their outline extend above or below the lines, whichever is more. The default is 0.
-    fn overshoot(&self, _style: &TextStyle, _width: f64) -> f64 {
-        0.0
-    }
+    /// Pixels by which glyphs and their outline extend above or below the lines, whichever is more.
+    fn overshoot(&self, style: &TextStyle, width: f64) -> f64;
 
     /// For each line that is not blank, the byte offsets in the caption's text of the characters that [`TextBlock::units`]
-    /// counts. The default takes grapheme clusters, and does not wrap.
-    fn characters_by_line(&self, style: &TextStyle, _width: f64) -> Vec<Vec<usize>> {
-        text_units::unwrapped_characters(&style.caption().text)
-    }
+    /// counts.
+    fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>>;
 
     /// Where layouts with these fonts are cached. The default stores nothing.
     #[doc(hidden)]

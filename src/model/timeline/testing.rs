@@ -4,7 +4,7 @@ use framelane_types::Digest;
 use serde_json::Value;
 
 use super::{AudioInfo, FrameTable, MediaInfo, ResolveError, Resolved, Source, TextBlock};
-use super::{TextMeasure, Timeline, VideoInfo, YuvColor};
+use super::{FakeMeasure, TextMeasure, Timeline, VideoInfo, YuvColor};
 use crate::composition::{Json, Limits, TextStyle, validate};
 
 /// Every text is this many pixels high.
@@ -12,8 +12,8 @@ pub(crate) const LINES: f64 = 40.0;
 
 pub(crate) struct Lines;
 
-impl TextMeasure for Lines {
-    fn measure(&self, _: &TextStyle, _: f64) -> TextBlock {
+impl FakeMeasure for Lines {
+    fn block(&self, _: &TextStyle, _: f64) -> TextBlock {
         TextBlock {
             digest: Digest([0; 32]),
             height: LINES,
@@ -92,11 +92,11 @@ pub(crate) fn try_resolve(body: &Value, sources: Vec<MediaInfo>) -> Result<Resol
 /// A timeline without warnings, whose texts are as wide as their boxes.
 pub(crate) fn inked_timeline(body: &Value, sources: Vec<MediaInfo>) -> Timeline {
     struct FullLines;
-    impl TextMeasure for FullLines {
-        fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
+    impl FakeMeasure for FullLines {
+        fn block(&self, style: &TextStyle, width: f64) -> TextBlock {
             TextBlock {
                 ink: [0.0, 0.0, width, LINES],
-                ..Lines.measure(style, width)
+                ..Lines.block(style, width)
             }
         }
     }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 use shaders::pose::UnitPose;
-use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::cues::Written;
 use super::motions::Moving;
@@ -39,18 +38,6 @@ impl Boundaries {
         }
         boundaries
     }
-}
-
-/// The default of [`TextMeasure::characters_by_line`].
-pub(super) fn unwrapped_characters(text: &str) -> Vec<Vec<usize>> {
-    let graphemes: Vec<_> = text.grapheme_indices(true).collect();
-    let mut lines = Vec::new();
-    for line in graphemes.split(|(_, grapheme)| *grapheme == "\n") {
-        let visible = line.iter().filter(|(_, one)| !one.trim().is_empty());
-        lines.push(visible.map(|(byte, _)| *byte).collect::<Vec<_>>());
-    }
-    lines.retain(|line| !line.is_empty());
-    lines
 }
 
 /// The boundaries of the texts that move by word or line, by element index. `timeline` has its texts fitted.

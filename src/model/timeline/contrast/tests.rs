@@ -8,7 +8,7 @@ use crate::timeline::placeholder::Placeholder;
 use crate::timeline::scene_tests::{clip, with};
 use crate::timeline::slips::Known;
 use crate::timeline::testing::{Lines, picture};
-use crate::timeline::{Source, TextBlock, TextMeasure, Timeline, layout_warnings};
+use crate::timeline::{FakeMeasure, Source, TextBlock, Timeline, layout_warnings};
 
 const KNOWN: Known = Known {
     time: true,
@@ -19,9 +19,9 @@ const KNOWN: Known = Known {
 /// Every text is 100 by 40 pixels, and centred.
 struct Centered;
 
-impl TextMeasure for Centered {
-    fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
-        let block = Lines.measure(style, width);
+impl FakeMeasure for Centered {
+    fn block(&self, style: &TextStyle, width: f64) -> TextBlock {
+        let block = Lines.block(style, width);
         TextBlock {
             ink: [width / 2.0 - 50.0, 0.0, width / 2.0 + 50.0, block.height],
             ..block

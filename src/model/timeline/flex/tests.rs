@@ -9,13 +9,13 @@ use serde_json::{Value, json};
 use crate::composition::{Json, Limits, TextStyle, TextWrap, ViolationCode, validate};
 use crate::scene::Content;
 use crate::timeline::testing::{frames, picture, sound, video};
-use crate::timeline::{MediaInfo, Source, TextBlock, TextMeasure, Timeline};
+use crate::timeline::{FakeMeasure, MediaInfo, Source, TextBlock, Timeline};
 
 /// Square glyphs, with a break opportunity after each.
 struct Squares;
 
-impl TextMeasure for Squares {
-    fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
+impl FakeMeasure for Squares {
+    fn block(&self, style: &TextStyle, width: f64) -> TextBlock {
         let em = style.font_size;
         let glyphs = style.text.as_ref().map_or(0, String::len) as f64;
         let columns = match style.text_wrap {
