@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 31;
+pub const VERSION: u32 = 32;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                31,
-                "b3b07ae024c968f45331e4e24be36e1b2f964d84554a2eed07038f428c5e6a47"
+                32,
+                "d7493174bf3816233e0e7846eb7afc717d6b88898aafceb29a60297ac70dc42e"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

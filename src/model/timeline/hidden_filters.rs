@@ -119,8 +119,7 @@ impl<'a> Filter<'a> {
     }
 
     fn is_movable(&self) -> bool {
-        let visual = self.footprint.element.visual();
-        visual.is_some_and(|visual| !visual.has_z_index)
+        !self.footprint.element.common().stated.has("z_index")
     }
 
     fn can_pass(&self, footage: &Footprint<'_>) -> bool {

@@ -34,10 +34,8 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         let is_hidden = composition
             .parent(element)
             .is_some_and(|scene| !scene.is_visible());
-        let (fields, is_grouped) = (
-            element_at(request, element.path()),
-            composition.is_grouped(element),
-        );
+        let stated = element.common().stated;
+        let is_grouped = composition.is_grouped(element);
         let followed = element.followed().and_then(|id| composition.element(id));
         let follows_voice = followed.and_then(Element::utterance).is_some();
         let inherited = composition.inherited_style(element);
@@ -53,7 +51,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             _ => element.followed(),
         };
         if let Some(until) = timed_by
-            .filter(|_| fields["duration"].is_null())
+            .filter(|_| !stated.has("duration"))
             .map(str::to_owned)
         {
             element.common_mut().relative_duration =
@@ -65,7 +63,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                     scene.follows = previous
                         .get(&scene.common.parent)
                         .copied()
-                        .filter(|_| fields["time"].is_null());
+                        .filter(|_| !stated.has("time"));
                     if scene.common.visible {
                         previous.insert(scene.common.parent, index);
                     }
@@ -89,23 +87,20 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 if style.text_transform != TextTransform::None {
                     style.case_locale = case_locale.as_ref().map(|locale| locale.id.to_string());
                 }
-                let spoken = fields["language"].as_str().and_then(parse_locale);
+                // The member `language` has lost its script and region.
+                let spoken = element_at(request, &text.common.path)["language"].as_str();
+                let spoken = spoken.and_then(parse_locale);
                 style.writing = Writing::of_locales(spoken.as_ref(), locale.as_ref());
-                of_text(text, fields, canvas);
-                inherit(text, fields, inherited);
+                of_text(text, canvas);
+                inherit(text, inherited);
                 text.apply_marquee();
             }
-            ElementKind::Image(image) if image.look.follows_face && fields["fit"].is_null() => {
+            ElementKind::Image(image) if image.look.follows_face && !stated.has("fit") => {
                 image.fit = Fit::Cover;
             }
             ElementKind::Audio(audio) => of_audio(audio),
-            ElementKind::Shape(shape) => of_shape(shape, fields),
+            ElementKind::Shape(shape) => of_shape(shape),
             _ => {}
-        }
-        if element.has_backdrop()
-            && let Some(visual) = element.visual_mut()
-        {
-            visual.has_z_index = !fields["z_index"].is_null();
         }
         // Nothing in an invisible scene is probed, so its times could not be resolved.
         if is_hidden {
@@ -186,16 +181,16 @@ fn of_boxes(composition: &mut Composition) {
     }
 }
 
-fn of_text(text: &mut Text, fields: &Value, (width, height): (u32, u32)) {
-    let lacks = |names: &[&str]| names.iter().all(|name| fields[name].is_null());
+fn of_text(text: &mut Text, (width, height): (u32, u32)) {
+    let stated = text.common.stated;
     if text.style.transcript_source.is_some() {
-        if lacks(&["font_size"]) {
+        if !stated.has("font_size") {
             text.style.font_size = (f64::from(width.min(height)) / 15.0).round().max(1.0);
         }
-        if lacks(&["font_weight"]) {
+        if !stated.has("font_weight") {
             text.style.font_weight = 700;
         }
-        if lacks(&["stroke", "stroke_color", "stroke_width", "background"]) {
+        if stated.lacks(&["stroke", "stroke_color", "stroke_width", "background"]) {
             (text.style.stroke_color, text.style.stroke_width) = (
                 Some(Rgba {
                     a: 255,
@@ -204,35 +199,35 @@ fn of_text(text: &mut Text, fields: &Value, (width, height): (u32, u32)) {
                 0.08,
             );
         }
-        if lacks(&["y", "height"]) {
+        if stated.lacks(&["y", "height"]) {
             text.visual.y = Length::Percent(if height > width { 68.0 } else { 85.0 });
         }
-        if lacks(&["width"]) {
+        if !stated.has("width") {
             text.visual.width = Size::Length(Length::Percent(80.0));
         }
     }
-    if text.style.max_width.is_some() && lacks(&["width"]) {
+    if text.style.max_width.is_some() && !stated.has("width") {
         text.visual.width = Size::Auto;
     }
 }
 
 /// Inherited values replace every default, those of captions included.
-fn inherit(text: &mut Text, fields: &Value, inherited: InheritedStyle) {
-    let lacks = |name: &str| fields[name].is_null();
+fn inherit(text: &mut Text, inherited: InheritedStyle) {
+    let stated = text.common.stated;
     let style = &mut text.style;
-    if lacks("font_family") && lacks("font_url") {
+    if stated.lacks(&["font_family", "font_url"]) {
         style.font_url = inherited.font_url;
         if let Some(family) = inherited.font_family {
             style.font_family = family;
         }
     }
-    if lacks("font_size") {
+    if !stated.has("font_size") {
         style.font_size = inherited.font_size.unwrap_or(style.font_size);
     }
-    if lacks("font_weight") {
+    if !stated.has("font_weight") {
         style.font_weight = inherited.font_weight.unwrap_or(style.font_weight);
     }
-    if lacks("text_color") {
+    if !stated.has("text_color") {
         style.text_color = inherited.text_color.unwrap_or(style.text_color);
     }
 }
@@ -262,19 +257,20 @@ fn of_audio(audio: &mut Audio) {
     }
 }
 
-fn of_shape(shape: &mut Shape, fields: &Value) {
-    if shape.has_backdrop() && fields["fill"].is_null() {
+fn of_shape(shape: &mut Shape) {
+    let stated = shape.common.stated;
+    if shape.has_backdrop() && !stated.has("fill") {
         shape.fill = Fill::Solid(Rgba::NOTHING);
     }
     if shape.qr.is_some()
-        && fields["flex_shrink"].is_null()
+        && !stated.has("flex_shrink")
         && let Some(item) = &mut shape.visual.item
     {
         item.flex_shrink = 0.0;
     }
     if shape.primitive == Some(Primitive::Line) {
         if let Fill::Solid(color) = shape.fill
-            && fields["stroke"].is_null()
+            && !stated.has("stroke")
         {
             shape.stroke = Some(color);
             if let Some(keys) = shape
@@ -286,7 +282,7 @@ fn of_shape(shape: &mut Shape, fields: &Value) {
                 keys.stroke = keys.fill.take();
             }
         }
-        if fields["height"].is_null() {
+        if !stated.has("height") {
             shape.visual.height = Size::Length(Length::Px(shape.stroke_width.max(1.0)));
         }
     }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::composition::ViolationCode;
+use crate::composition::contract::stated::Stated;
 use crate::composition::contract::{ElementGiven, MotionGiven, MotionScope, TextGiven};
 use crate::composition::fields::names::Named as _;
 use crate::composition::fields::report::{Report, item, member};
@@ -11,11 +12,11 @@ use crate::composition::fields::report::{Report, item, member};
 pub(super) fn check(element: &ElementGiven, fields: &Value, report: &mut Report<'_>) {
     let path = element.path();
     if matches!(element, ElementGiven::Shape(_)) {
-        super::outlines::check(fields, path, report);
+        super::outlines::check(element.common().stated, fields, path, report);
         stroke_units(fields, path, report);
     }
     if matches!(element, ElementGiven::Audio(_)) {
-        audio_source(fields, path, report);
+        audio_source(element.common().stated, path, report);
     }
     trim(element, path, report);
     play(element, path, report);
@@ -54,9 +55,9 @@ fn stroke_units(fields: &Value, path: &str, report: &mut Report<'_>) {
 }
 
 /// An audio element has either a file or speech.
-fn audio_source(fields: &Value, path: &str, report: &mut Report<'_>) {
-    let has_file = !fields["source_url"].is_null();
-    let has_speech = !fields["speech"].is_null();
+fn audio_source(stated: Stated, path: &str, report: &mut Report<'_>) {
+    let has_file = stated.has("source_url");
+    let has_speech = stated.has("speech");
     if has_file && has_speech {
         let message = "speech cannot be combined with source_url; remove one";
         report.violation(&member(path, "speech"), ViolationCode::Conflict, message);

@@ -1,11 +1,8 @@
 //! The defaults of the hosted dialect.
 
-use serde_json::Value;
-
-use crate::composition::fields::report::element_at;
 use crate::composition::{Composition, ElementKind, Fit};
 
-pub(super) fn apply(composition: &mut Composition, request: &Value) {
+pub(super) fn apply(composition: &mut Composition) {
     if !composition.is_hosted() {
         return;
     }
@@ -13,9 +10,8 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         composition.background_color = None;
     }
     for element in &mut composition.elements {
-        let fields = element_at(request, element.path());
         if let ElementKind::Image(image) = &mut element.kind
-            && fields["fit"].is_null()
+            && !image.common.stated.has("fit")
         {
             image.fit = Fit::Cover;
         }

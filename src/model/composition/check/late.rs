@@ -142,7 +142,7 @@ fn fit_speed(element: &Element, fit: &FittedClip, request: &Value, report: &mut 
         report.violation(&member(&path, field), ViolationCode::Range, message);
     }
     let excluded = [
-        (!fields["speed"].is_null()).then_some("speed"),
+        element.common().stated.has("speed").then_some("speed"),
         element.has_speed_ramp().then_some("keyframes of speed"),
         is_frozen(element).then_some("freeze_at"),
         element.clip().and_then(Clip::cut_field),

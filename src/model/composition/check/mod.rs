@@ -102,7 +102,7 @@ fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateF
     track_mattes::link(&mut composition);
     defaults::apply(&mut composition, request);
     identity::assign(&mut composition.elements);
-    outlines::generate(&mut composition, request, report);
+    outlines::generate(&mut composition, report);
     scenes::check(&composition, report);
     flex::check(&composition, request, report);
     graphics::check(&composition, report);
@@ -113,7 +113,7 @@ fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateF
     if !report.violations.is_empty() {
         return None;
     }
-    hosted::apply(&mut composition, request);
+    hosted::apply(&mut composition);
     warnings::check(&composition, report);
     slips::check(&composition, request, report);
     if has_late_size {

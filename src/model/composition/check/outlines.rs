@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
+use crate::composition::contract::stated::Stated;
 use crate::composition::fields::numbers::Number;
 use crate::composition::fields::object::Kind as _;
-use crate::composition::fields::report::{Report, element_at, item, member};
+use crate::composition::fields::report::{Report, item, member};
 use crate::composition::generated_path::{GeneratedPath, polyline, qr_code};
 use crate::composition::path_data::MAX_COORDINATE;
 use crate::composition::{Composition, ElementKind, Fill, Rgba, Shape, ViolationCode, WarningCode};
@@ -18,17 +19,17 @@ const PATH_COORDINATE: Number = Number {
 };
 
 /// A shape has exactly one source, which decides what `view_box` may be.
-pub(super) fn check(fields: &Value, path: &str, report: &mut Report<'_>) {
+pub(super) fn check(stated: Stated, fields: &Value, path: &str, report: &mut Report<'_>) {
     let mut given = ["shape", "qr", "points", "path"]
         .into_iter()
-        .filter(|field| !fields[field].is_null());
+        .filter(|field| stated.has(field));
     let Some(source) = given.next() else {
         let message =
             "shape requires the field path, points, qr, or shape: rectangle, ellipse or line";
         report.violation(&member(path, "path"), ViolationCode::Required, message);
         return;
     };
-    let has_stray_view = matches!(source, "shape" | "qr") && !fields["view_box"].is_null();
+    let has_stray_view = matches!(source, "shape" | "qr") && stated.has("view_box");
     for field in given.chain(has_stray_view.then_some("view_box")) {
         let message = format!("{field} cannot be combined with {source}; remove one");
         report.violation(&member(path, field), ViolationCode::Conflict, message);
@@ -42,16 +43,16 @@ pub(super) fn check(fields: &Value, path: &str, report: &mut Report<'_>) {
 }
 
 /// Converts `points` and `qr` to `path`.
-pub(super) fn generate(composition: &mut Composition, request: &Value, report: &mut Report<'_>) {
+pub(super) fn generate(composition: &mut Composition, report: &mut Report<'_>) {
     let mut qr_bytes = 0;
     for element in &mut composition.elements {
         let ElementKind::Shape(shape) = &mut element.kind else {
             continue;
         };
         let path = shape.common.path.clone();
-        let fields = element_at(request, &path);
+        let stated = shape.common.stated;
         if let Some(points) = shape.points.take() {
-            let view_box = fields["view_box"].is_array().then(|| shape.view());
+            let view_box = stated.has("view_box").then(|| shape.view());
             set_path(shape, polyline(&points, view_box));
         }
         let Some(content) = shape.qr.as_ref().filter(|_| qr_bytes <= MAX_TOTAL_QR_BYTES) else {
@@ -71,7 +72,7 @@ pub(super) fn generate(composition: &mut Composition, request: &Value, report: &
                 report.violation(&member(&path, "qr"), ViolationCode::LimitExceeded, message);
             }
         }
-        if fields["fill"].is_null() {
+        if !stated.has("fill") {
             shape.fill = Fill::Solid(Rgba {
                 a: u8::MAX,
                 ..Rgba::NOTHING

@@ -9,6 +9,7 @@ use super::names::{AudioChannel, Fit, Letterbox};
 use super::picture::PictureLook;
 use super::scene::{SceneElement, SceneElementGiven};
 use super::shape::{Shape, ShapeGiven};
+use super::stated::Stated;
 use super::typography::TextStyle;
 use super::visual::Visual;
 use super::waveform::{Waveform, WaveformGiven};
@@ -140,6 +141,8 @@ object! {
         path: String;
         /// Its targets, ascending by field and keyframe.
         aims: Vec<Aim>;
+        /// The fields that the request states.
+        stated: Stated;
     }
 
     /// Trimming and playback of a video or audio source.

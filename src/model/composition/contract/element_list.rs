@@ -4,6 +4,7 @@ use serde_json::{Map, Value, json};
 
 use super::flex::{AUTO_HEIGHT, AUTO_WIDTH, BOX, FlexContainer, FlexItem, Position, UNTIL_END};
 use super::media::MEDIA;
+use super::stated::Stated;
 use super::{
     Audio, Element, ElementGiven, ElementKind, ElementType, Image, SceneElement, Shape, Text,
     Video, Waveform,
@@ -190,14 +191,15 @@ fn element(
     };
     let kind = Choice::<ElementType>::NEW.read(kind, &type_path, report)?;
     let table = Elements::TABLES[kind as usize];
+    let stated = Stated::of(map);
     let mut overrides = if is_in_box {
-        child_defaults(kind, value)
+        child_defaults(kind, value, stated)
     } else {
         Vec::new()
     };
     if kind == ElementType::Media
         && (value["hold"] == true
-            || !value["freeze_at"].is_null()
+            || stated.has("freeze_at")
             || !value["keyframes"]["speed"].is_null())
     {
         overrides.push(Change::default("loop", "false"));
@@ -232,19 +234,18 @@ fn element(
             item.position = Some(Position::Absolute);
         }
     }
+    given.common_mut().stated = stated;
     given.common_mut().aims = super::aim::read(&given, value, path, report);
     Some(given)
 }
 
 /// The defaults that differ in a box.
-fn child_defaults(kind: ElementType, fields: &Value) -> Vec<Change> {
+fn child_defaults(kind: ElementType, fields: &Value, stated: Stated) -> Vec<Change> {
     let needs_duration = match kind {
         ElementType::Image | ElementType::Media | ElementType::Shape => true,
-        ElementType::Text => ["captions_url", "transcript_source", "follow"]
-            .iter()
-            .all(|name| fields[name].is_null()),
+        ElementType::Text => stated.lacks(&["captions_url", "transcript_source", "follow"]),
         ElementType::Video | ElementType::Audio => {
-            fields["loop"] == true || !fields["freeze_at"].is_null()
+            fields["loop"] == true || stated.has("freeze_at")
         }
         // That of a scene depends on its elements: see `check::defaults`.
         ElementType::Waveform | ElementType::Scene | ElementType::Box => false,

@@ -22,6 +22,7 @@ mod requests;
 mod scene;
 mod shape;
 pub(crate) mod spans;
+pub(crate) mod stated;
 pub(crate) mod target;
 pub(crate) mod text_defaults;
 pub(crate) mod text_marquee;

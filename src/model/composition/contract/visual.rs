@@ -105,8 +105,6 @@ object! {
     } derived {
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
         is_centered: bool;
-        /// Whether it is a backdrop filter whose `z_index` the request states.
-        has_z_index: bool;
         /// The index of the element whose `mask` it is.
         masked_element: Option<usize>;
     } including {

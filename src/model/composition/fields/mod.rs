@@ -50,6 +50,7 @@ whole![
     super::RelativeDuration,
     super::Writing,
     super::aim::Aim,
+    super::contract::stated::Stated,
     bool,
     i8,
     i32,
