@@ -57,7 +57,7 @@ pub(crate) fn decide(
             .entry(tail)
             .or_insert_with(|| measure(tail))
     };
-    late.decide_listening(
+    late.decide(
         probed.composition.clone(),
         &probed.infos,
         &probed.speech,

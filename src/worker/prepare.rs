@@ -204,7 +204,7 @@ pub(super) fn resolve(
         ..Limits::default()
     };
     let (mut timeline, resolved) =
-        Timeline::resolve_with_speech(composition, infos, &speech, &measure, &limits)
+        Timeline::resolve(composition, infos, &speech, &measure, &limits)
             .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     timeline.index_spans();
     warnings.extend(resolved);

@@ -23,7 +23,7 @@ use framelane_model::composition::{
 };
 use framelane_model::plan::{Plan, RequestObject};
 use framelane_model::scene::Rect;
-use framelane_model::template::{Missing, Table, Template};
+use framelane_model::template::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
 use framelane_model::timeline::{FakeMeasure, Source, TextBlock, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
 use framelane_types::{Digest, FrameRate};
@@ -270,8 +270,8 @@ pub fn captions_of_files(bytes: &[u8]) {
         digest: Digest([1; 32]),
         info: MediaInfo::of_captions(cues),
     };
-    let resolved =
-        valid.map(|(composition, _)| Timeline::resolve(composition, vec![source], &Lines, &limits));
+    let resolved = valid
+        .map(|(composition, _)| Timeline::resolve(composition, vec![source], &[], &Lines, &limits));
     if let Some(Ok((timeline, _))) = resolved {
         drop(timeline.evaluate(FrameIndex(timeline.frames / 2)));
     }
@@ -334,7 +334,7 @@ pub fn compositions(bytes: &[u8]) {
     };
     let uses = composition.source_urls();
     let sources = uses.iter().map(|used| source(used.kind)).collect();
-    let Ok((timeline, _)) = Timeline::resolve(composition, sources, &Lines, &limits) else {
+    let Ok((timeline, _)) = Timeline::resolve(composition, sources, &[], &Lines, &limits) else {
         return;
     };
     drop((timeline.layout_warnings(|_| true), timeline.mix()));
@@ -354,7 +354,11 @@ pub fn batch_rows(bytes: &[u8]) {
         )
         .expect("a template")
     });
-    if let Ok((table, _)) = Table::from_csv(bytes, None, &TEMPLATE) {
+    let source = RowSource::Text(bytes, None);
+    let reading =
+        Reading::<Vec<Row>>::of(source, &TEMPLATE, &Values::new(), &RowOptions::default());
+    if let Ok(parsed) = reading.and_then(Reading::all_valid) {
+        let (table, _) = parsed.into_table();
         for (index, row) in table.rows.iter().enumerate().take(8) {
             drop((
                 table.label(index),

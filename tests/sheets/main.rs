@@ -74,7 +74,7 @@ fn draw(names: &[&str], pictures: &Path, file: &Path) -> Result<()> {
         files.push(file);
     }
     let engine = Arc::new(TextEngine::new());
-    let (timeline, _) = Timeline::resolve(composition, sources, engine.as_ref(), &limits)?;
+    let (timeline, _) = Timeline::resolve(composition, sources, &[], engine.as_ref(), &limits)?;
     let scene = timeline.evaluate(FrameIndex(0)).scene;
     let mut stage = Stage::new(engine, &timeline, &files, PIXELS);
     let no_video = |_| Err::<Frame, _>(RenderError::Picture("a sheet has no videos".to_owned()));

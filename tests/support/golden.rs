@@ -229,7 +229,8 @@ pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scen
         });
         files.push(file);
     }
-    let (timeline, warnings) = Timeline::resolve(valid, sources, engine.as_ref(), &limits).unwrap();
+    let (timeline, warnings) =
+        Timeline::resolve(valid, sources, &[], engine.as_ref(), &limits).unwrap();
     let mut stage = Stage::new(engine, &timeline, &files, 1 << 24);
     let frames = only.map_or(0..timeline.frames, |frame| frame..frame + 1);
     let staged = frames.map(|frame| {

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::built_in_tests::{shown, template};
 use super::list_tests::expansion;
-use super::tests::{assert_violation, expand};
-use super::{Missing, ParsedRows, Row, RowOptions, Table, Template, Values};
+use super::tests::{assert_violation, expand, read_table};
+use super::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
 use crate::composition::{Dialect, Json, Limits, Violation, validate};
 
 fn chart(days: &Value) -> Value {
@@ -25,13 +25,9 @@ fn warnings(days: &Value) -> String {
 fn grouped(request: Value, rows: &str, columns: Value) -> Result<Value, Vec<Violation>> {
     let template = Template::new(request, Dialect::Native)?;
     let options = RowOptions::new(Some("Handle"), serde_json::from_value(columns).unwrap());
-    let parsed = ParsedRows::<Vec<Row>>::of_csv_with(
-        rows.as_bytes(),
-        None,
-        &template,
-        &Values::new(),
-        &options,
-    )?;
+    let source = RowSource::Text(rows.as_bytes(), None);
+    let parsed =
+        Reading::<Vec<Row>>::of(source, &template, &Values::new(), &options)?.all_valid()?;
     Ok(parsed.rows.into_iter().map(|row| row.values).collect())
 }
 
@@ -173,7 +169,7 @@ fn unused_columns_are_ranked() {
         "1,".repeat(30)
     );
     let template = Template::new(template("product-ad"), Dialect::Native).unwrap();
-    let (_, warnings) = Table::from_csv(rows.as_bytes(), None, &template).unwrap();
+    let (_, warnings) = read_table(rows.as_bytes(), &template).unwrap();
     assert!(
         warnings[0].message.contains("the data in \"Sale price\", "),
         "{warnings:?}"

@@ -12,48 +12,16 @@ use super::row_slips::{FORMULA_ERROR, is_formula_error};
 use super::table::{check_count, check_width};
 use super::unused::{Extra, Unused, bits};
 use super::variables::{Kind, Variables};
-use super::{Packed, ParsedRows, Row, Table, Template, Values, notation};
+use super::{Packed, ParsedRows, Row, Template, Values, notation};
 use crate::composition::{Json, Violation, ViolationCode, Warning, WarningCode, item};
 
 /// Keys that are compared with the variables. Further ones pass through.
 const MAX_KEYS: usize = 1000;
 
-impl Table {
-    /// Like [`Self::from_json`], but sets aside the keys that name no variable of `template`.
-    ///
-    /// # Errors
-    /// As [`Self::from_json`].
-    pub fn from_json_for(rows: Value, template: &Template) -> Result<Self, Vec<Violation>> {
-        Ok(Self::read_json(rows, template, &Values::new())?.0)
-    }
-
-    /// Like [`Self::from_json_for`], with the warnings for a batch that has `shared` values for all rows.
-    #[doc(hidden)]
-    pub fn read_json(
-        rows: Value,
-        template: &Template,
-        shared: &Values,
-    ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
-        let items = items_of(rows)?;
-        ParsedRows::of_json(items.iter().cloned(), template, shared).map(ParsedRows::into_table)
-    }
-}
-
 impl<R: Default + Extend<Row>> ParsedRows<R> {
-    /// Reads the items of an array for a batch that has `shared` values for all rows.
-    ///
-    /// # Errors
-    /// As [`Table::from_json`].
-    pub fn of_json(
-        items: impl ExactSizeIterator<Item = Value> + Clone,
-        template: &Template,
-        shared: &Values,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_objects(items, template, shared, &BTreeSet::new())
-    }
-
-    /// The same for rows whose `consumed` keys have been read by `columns` or `where`.
-    pub(super) fn of_objects(
+    /// Reads the items of an array for a batch that has `shared` values for all rows. The `consumed` keys have been
+    /// read by `columns` or `where`.
+    pub(super) fn of_json(
         items: impl ExactSizeIterator<Item = Value> + Clone,
         template: &Template,
         shared: &Values,

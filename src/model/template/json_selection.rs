@@ -95,7 +95,7 @@ impl TableReader<'_> {
             for (index, fault) in findings.faults {
                 invalid.add(index, [Row::default().blame(index, fault)]);
             }
-            ParsedRows::of_objects(rows.iter(), template, shared, &findings.consumed)?
+            ParsedRows::of_json(rows.iter(), template, shared, &findings.consumed)?
         } else {
             let groups =
                 group_objects(rows, variables, layout, &mut findings, &mut invalid, budget)?;
@@ -107,7 +107,7 @@ impl TableReader<'_> {
                 }
                 group
             });
-            ParsedRows::of_objects(dated, template, shared, &findings.consumed)?
+            ParsedRows::of_json(dated, template, shared, &findings.consumed)?
         };
         if is_list {
             parsed.columns = keys_of(input)?;

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::built_in_tests::{shown, template};
-use super::tests::{assert_violation, expand};
-use super::{Expanded, Missing, ParsedRows, Row, Table, Template, Values};
+use super::tests::{assert_violation, expand, read_table};
+use super::{Expanded, Missing, Reading, Row, RowOptions, RowSource, Table, Template, Values};
 use crate::composition::{Dialect, Violation};
 
 const DAYS: &str = "{{ days|join(' ', 'date') }}: {{ days|join(' ', 'price') }}";
@@ -44,13 +44,13 @@ fn text_of(text: &str, days: &Value) -> Result<String, Vec<Violation>> {
 
 fn grouped(rows: &str) -> Result<Table, Vec<Violation>> {
     let template = Template::new(request(DAYS), Dialect::Native)?;
-    let parsed = ParsedRows::<Vec<Row>>::of_grouped_csv(
-        rows.as_bytes(),
-        None,
-        &template,
-        &Values::new(),
-        Some("id"),
-    )?;
+    let source = RowSource::Text(rows.as_bytes(), None);
+    let options = RowOptions {
+        group_by: Some("id".to_owned()),
+        ..RowOptions::default()
+    };
+    let parsed =
+        Reading::<Vec<Row>>::of(source, &template, &Values::new(), &options)?.all_valid()?;
     Ok(parsed.into_table().0)
 }
 
@@ -230,7 +230,7 @@ fn a_market_update_labels_years_months_and_times_and_skips_missing_prices() {
 #[test]
 fn the_seconds_of_a_run_may_have_a_thousands_separator() {
     let run = Template::new(template("run"), Dialect::Native).unwrap();
-    let (table, _) = Table::from_csv(b"title;distance;seconds\nT;10,5;3.127", None, &run).unwrap();
+    let (table, _) = read_table(b"title;distance;seconds\nT;10,5;3.127", &run).unwrap();
     for values in [
         json!(table.rows[0].values),
         json!({"title": "T", "distance": 10, "seconds": "3,127"}),

@@ -1,7 +1,5 @@
 //! Reads a batch's rows in any format. A bad row does not end the reading, so that the caller can skip or count it.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
 use super::budget::Budget;
@@ -133,91 +131,15 @@ impl<R: Default + Extend<Row>> Reading<R> {
         Ok(reading)
     }
 
-    pub(super) fn all_valid(self) -> Result<ParsedRows<R>, Vec<Violation>> {
+    /// The rows, for a caller that skips none.
+    ///
+    /// # Errors
+    /// The first violations of the invalid rows.
+    pub fn all_valid(self) -> Result<ParsedRows<R>, Vec<Violation>> {
         if self.invalid.by_row().is_empty() {
             Ok(self.parsed)
         } else {
             Err(self.invalid.first_violations())
         }
-    }
-}
-
-impl<R: Default + Extend<Row>> ParsedRows<R> {
-    /// Reads CSV or JSON Lines for a batch that has `shared` values for all rows.
-    ///
-    /// # Errors
-    /// As [`Table::from_csv`](super::Table::from_csv).
-    pub fn of_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_grouped_csv(bytes, charset, template, shared, None)
-    }
-
-    /// Like [`Self::of_csv`], with a row for each value of the column `group_by`, if that is given.
-    ///
-    /// # Errors
-    /// Also a column that fits two lists, and a variable that differs within a group.
-    pub fn of_grouped_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-        group_by: Option<&str>,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_csv_with(
-            bytes,
-            charset,
-            template,
-            shared,
-            &RowOptions::new(group_by, BTreeMap::new()),
-        )
-    }
-
-    /// Like [`Self::of_grouped_csv`], with mapped columns.
-    ///
-    /// # Errors
-    /// Also a mapping of an unknown name or column.
-    pub fn of_csv_with(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-        options: &RowOptions,
-    ) -> Result<Self, Vec<Violation>> {
-        Reading::of(RowSource::Text(bytes, charset), template, shared, options)?.all_valid()
-    }
-
-    /// Like [`Self::of_grouped_json`], with mapped keys.
-    ///
-    /// # Errors
-    /// Also a mapping of an unknown name or key.
-    pub fn of_json_with(
-        rows: &Packed<Value>,
-        template: &Template,
-        shared: &Values,
-        options: &RowOptions,
-    ) -> Result<Self, Vec<Violation>> {
-        Reading::of(RowSource::Json(rows), template, shared, options)?.all_valid()
-    }
-
-    /// Like [`Self::of_json`], with a row for each value of the key `group_by`, if that is given.
-    ///
-    /// # Errors
-    /// Also a key that fits two lists, and a variable that differs within a group.
-    pub fn of_grouped_json(
-        rows: &Packed<Value>,
-        template: &Template,
-        shared: &Values,
-        group_by: Option<&str>,
-    ) -> Result<Self, Vec<Violation>> {
-        Self::of_json_with(
-            rows,
-            template,
-            shared,
-            &RowOptions::new(group_by, BTreeMap::new()),
-        )
     }
 }

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::tests::{assert_violation, expand};
-use super::{Missing, Table, Template, Values};
+use super::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
 use crate::composition::{Dialect, Violation, Warning};
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples");
@@ -40,7 +40,9 @@ impl Batch {
 fn run_with(request: &Value, rows: &str, shared: &Value) -> Result<Batch, Vec<Violation>> {
     let template = Template::new(request.clone(), Dialect::Native).unwrap();
     let shared = shared.as_object().unwrap();
-    let (table, mut warnings) = Table::read_csv(rows.as_bytes(), None, &template, shared)?;
+    let source = RowSource::Text(rows.as_bytes(), None);
+    let reading = Reading::<Vec<Row>>::of(source, &template, shared, &RowOptions::default())?;
+    let (table, mut warnings) = reading.all_valid()?.into_table();
     let mut texts = Vec::new();
     for row in &table.rows {
         let expanded = template.expand(&[&row.values, shared], Missing::Reject, 500, 1 << 20)?;

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::tests::{assert_violation, block, expand, hostile_text, spans};
-use super::{Expanded, Missing, Table, Template};
+use super::tests::{assert_violation, block, expand, hostile_text, read_table, spans};
+use super::{Expanded, Missing, Template};
 use crate::composition::ViolationCode::{
     LimitExceeded, Range, Type, UnknownField, UnknownReference, UnsupportedCombination,
 };
@@ -451,7 +451,7 @@ fn lists_nest_once_in_values_and_rows() {
     let template = Template::new(request.clone(), Dialect::Native).unwrap();
     let csv = br#"rows.1.n,rows.2.cells
 1,"[{""v"": 1, ""photo"": ""a.png""}]""#;
-    let (mut table, _) = Table::from_csv(csv, None, &template).unwrap();
+    let (mut table, _) = read_table(csv, &template).unwrap();
     assert_eq!(
         template.urls(&mut table.rows[0].values)[0].0,
         "rows[1].cells[0].photo"

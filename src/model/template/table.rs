@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use unicode_segmentation::UnicodeSegmentation as _;
 
+use super::Values;
 use super::fields::violation;
 use super::json_rows::{items_of, read_objects};
 use super::mapping::listed;
 use super::slips::unindexed;
 use super::variables::is_word_character;
-use super::{Template, Values};
 use crate::composition::{Violation, ViolationCode, Warning, item};
 
 /// The cells of one row fit the memory of an expansion.
@@ -89,41 +89,11 @@ impl Table {
         Ok(Self { columns, rows })
     }
 
-    /// Reads CSV or JSON Lines for the variables of `template`. The encoding is detected unless `charset` names it.
-    ///
-    /// # Errors
-    /// An unreadable file, a header that does not fit, and cells that are not of their variable's type.
-    pub fn from_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-    ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
-        Self::read_csv(bytes, charset, template, &Values::new())
-    }
-
-    /// Like [`Self::from_csv`], for a batch that has `shared` values for all rows.
-    #[doc(hidden)]
-    pub fn read_csv(
-        bytes: &[u8],
-        charset: Option<&str>,
-        template: &Template,
-        shared: &Values,
-    ) -> Result<(Self, Vec<Warning>), Vec<Violation>> {
-        ParsedRows::of_csv(bytes, charset, template, shared).map(ParsedRows::into_table)
-    }
-
     /// What messages call the row at `index`: `file row 13` as in a spreadsheet, or `rows[11]` for JSON.
     #[doc(hidden)]
     pub fn row_name(&self, index: usize) -> String {
         let row = self.rows.get(index);
         row.map_or_else(|| item("rows", index), |row| row.name(index))
-    }
-
-    /// Whether a row's violation is about a value that no row has: a missing column, or a value for all rows. Later rows
-    /// would only repeat it, so its message now says that.
-    pub fn generalise(&self, violation: &mut Violation) -> bool {
-        let violations = std::slice::from_mut(violation);
-        Self::generalise_all(violations, self.rows.iter(), &mut BTreeSet::new())
     }
 
     /// Adds the columns to the first missing value among `violations`, which no row has, and drops those of further items.
@@ -144,10 +114,11 @@ impl Table {
         }
     }
 
-    /// Like [`Self::generalise`] for any of `violations`, in at most one pass over `rows`. `supplied` caches the values that
-    /// some row has.
+    /// Whether one of a row's `violations` is about a value that no row has: a missing column, or a value for all rows.
+    /// Later rows would only repeat it, so its message now says that. It takes at most one pass over `rows`, and
+    /// `supplied` caches the values that some row has.
     #[doc(hidden)]
-    pub fn generalise_all<R: Borrow<Row>>(
+    pub fn generalise<R: Borrow<Row>>(
         violations: &mut [Violation],
         mut rows: impl ExactSizeIterator<Item = R>,
         supplied: &mut BTreeSet<String>,
@@ -338,13 +309,15 @@ pub fn manifest_line(cells: impl IntoIterator<Item = Value>) -> Vec<u8> {
 mod tests {
     use super::*;
     use crate::composition::Dialect;
+    use crate::template::Template;
+    use crate::template::tests::read_table;
 
     #[test]
     fn a_manifest_keeps_every_column_and_reads_back_as_its_input() {
         let text = json!({"type": "text", "default": ""});
         let variables = json!({"name": text, "render_date": text, "render_id": text, "change": {"type": "number"}});
         let template = Template::new(json!({"variables": variables}), Dialect::Native).unwrap();
-        let read = |bytes: &[u8]| Table::from_csv(bytes, None, &template).unwrap().0;
+        let read = |bytes: &[u8]| read_table(bytes, &template).unwrap().0;
         let manifest = |table: &Table| {
             let names = table
                 .cells(&Row::default())

@@ -3,8 +3,10 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::{Document, Missing, Table, Template, manifest_line};
-use crate::composition::{Dialect, Json, Limits, Violation, validate};
+use super::{
+    Document, Missing, Reading, Row, RowOptions, RowSource, Table, Template, Values, manifest_line,
+};
+use crate::composition::{Dialect, Json, Limits, Violation, Warning, validate};
 use crate::timeline::testing::try_resolve;
 
 /// The valid composition that `template` gives with `values`.
@@ -18,6 +20,17 @@ pub(super) fn expand(template: &Value, values: &Value) -> Result<Value, Vec<Viol
     )?;
     validate(&expanded.json, &Limits::default()).map_err(|found| expanded.blame(found))?;
     Ok(expanded.json.into_value())
+}
+
+/// The table in CSV or JSON Lines, of which every row must be valid.
+pub(super) fn read_table(
+    bytes: &[u8],
+    template: &Template,
+) -> Result<(Table, Vec<Warning>), Vec<Violation>> {
+    let source = RowSource::Text(bytes, None);
+    let reading =
+        Reading::<Vec<Row>>::of(source, template, &Values::new(), &RowOptions::default())?;
+    Ok(reading.all_valid()?.into_table())
 }
 
 #[test]
@@ -339,7 +352,7 @@ fn table(bytes: &[u8]) -> Result<Table, Vec<Violation>> {
         "slides": {"type": "list", "fields": {"caption": {"type": "text"}}},
     });
     let template = Template::new(json!({"variables": variables}), Dialect::Native)?;
-    Ok(Table::from_csv(bytes, None, &template)?.0)
+    Ok(read_table(bytes, &template)?.0)
 }
 
 #[test]

@@ -44,7 +44,7 @@ impl Triage {
     ) {
         let is_fatal = found.iter().any(|one| template.is_at_fault(one));
         let is_common =
-            self.common.is_empty() && Table::generalise_all(&mut found, rows, &mut self.supplied);
+            self.common.is_empty() && Table::generalise(&mut found, rows, &mut self.supplied);
         if is_common {
             table.list_columns(&mut found);
         }

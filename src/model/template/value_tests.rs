@@ -1,9 +1,11 @@
 //! Values as spreadsheets and automation tools send them, and the warnings of templates.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
-use super::tests::{assert_violation, block, expand};
-use super::{Missing, Table, Template};
+use super::tests::{assert_violation, block, expand, read_table};
+use super::{Missing, Packed, Reading, Row, RowOptions, RowSource, Table, Template, Values};
 use crate::composition::Dialect;
 
 fn card() -> Value {
@@ -22,7 +24,7 @@ fn a_ratio_that_became_a_time_matches_its_option() {
     let mut request = card();
     request["variables"]["city"] = json!({"type": "enum", "options": ["16:9", "9:16", "1:1"]});
     let text = b"city\n16:09\n09:16\n01:01:00\n16:09:30\n4:03";
-    let (table, _) = Table::from_csv(text, None, &template(request)).unwrap();
+    let (table, _) = read_table(text, &template(request)).unwrap();
     let read = Vec::from_iter(table.rows.iter().map(|row| &row.values["city"]));
     assert_eq!(read, ["16:9", "9:16", "1:1", "16:09:30", "4:03"]);
 }
@@ -68,7 +70,7 @@ fn cells_are_read_by_their_whole_column() {
             json!(["A", "B"]),
         ),
     ] {
-        let (table, _) = Table::from_csv(text.as_bytes(), None, &template(card())).unwrap();
+        let (table, _) = read_table(text.as_bytes(), &template(card())).unwrap();
         assert_eq!(
             Value::from_iter(table.rows.iter().map(|row| row.values[name].clone())),
             expected,
@@ -86,7 +88,7 @@ fn cells_are_read_by_their_whole_column() {
         ("{\"city\": \"A\"}\n{", "rows", "line 2"),
     ] {
         assert_violation(
-            Table::from_csv(text.as_bytes(), None, &template(card())),
+            read_table(text.as_bytes(), &template(card())),
             path,
             message,
         );
@@ -110,9 +112,8 @@ fn doubtful_cells_are_reported_with_their_row() {
         ("#WOW!\t", ""),
         ("\"a \"\"b\"\"\"\t10", ""),
     ] {
-        let (_, warnings) = Table::from_csv(
+        let (_, warnings) = read_table(
             format!("city\tprice\r\nA\t1,5\r\n{row}").as_bytes(),
-            None,
             &template(card()),
         )
         .unwrap();
@@ -161,7 +162,15 @@ fn json_values_of_another_type_are_converted() {
 #[test]
 fn extra_keys_pass_through_but_a_misspelt_or_missing_column_is_one_error() {
     let rows = json!([{"name": "नमस्ते दुनिया!", "price": 1, "logoo": ""}, {"name": "B", "price": 2, "logoo": ""}]);
-    let table = Table::from_json_for(rows, &template(card())).unwrap();
+    let rows = Packed::of_array(rows).unwrap();
+    let options = RowOptions::default();
+    let reading = Reading::<Vec<Row>>::of(
+        RowSource::Json(&rows),
+        &template(card()),
+        &Values::new(),
+        &options,
+    );
+    let (table, _) = reading.unwrap().all_valid().unwrap().into_table();
     assert_eq!(
         json!([table.rows[0].values, table.rows[1].values]),
         json!([{"price": 1, "logoo": ""}, {"price": 2}])
@@ -170,8 +179,13 @@ fn extra_keys_pass_through_but_a_misspelt_or_missing_column_is_one_error() {
     let found = expand(&card(), &json!(table.rows[0].values))
         .unwrap_err()
         .into_iter();
+    let found = found.map(|mut one| {
+        let violations = std::slice::from_mut(&mut one);
+        let is_common = Table::generalise(violations, table.rows.iter(), &mut BTreeSet::new());
+        json!([is_common, one.path])
+    });
     assert_eq!(
-        Value::from_iter(found.map(|mut one| json!([table.generalise(&mut one), one.path]))),
+        Value::from_iter(found),
         json!([[false, "values.logoo"], [true, "values.city"]])
     );
 }

@@ -134,25 +134,13 @@ pub type Resolved = (Timeline, Vec<Warning>);
 
 impl Timeline {
     /// Brings a composition and its probed sources together. `sources` follow
-    /// [`Composition::source_urls`]; the fonts at its end may be left out.
+    /// [`Composition::source_urls`]; the fonts at its end may be left out. `speech[n]` is that of source `n`, for a
+    /// composition with `remove_silence` or `transcript_source`.
     ///
     /// # Errors
     /// [`ResolveError`] when a source is not what its element takes it for, or the output
     /// turns out longer than `limits` allow.
     pub fn resolve(
-        composition: Composition,
-        sources: Vec<Source>,
-        measure: &dyn TextMeasure,
-        limits: &Limits,
-    ) -> Result<Resolved, ResolveError> {
-        Self::resolve_with_speech(composition, sources, &[], measure, limits)
-    }
-
-    /// The same for a composition with `remove_silence` or `transcript_source`. `speech[n]` is that of source `n`.
-    ///
-    /// # Errors
-    /// As [`Self::resolve`].
-    pub fn resolve_with_speech(
         composition: Composition,
         sources: Vec<Source>,
         speech: &[Speech],

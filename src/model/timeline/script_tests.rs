@@ -86,7 +86,7 @@ fn captions_show_the_text_in_pages_that_end_at_clauses() {
             digest: Digest([1; 32]),
             info: sound(4),
         };
-        let (timeline, warnings) = Timeline::resolve_with_speech(
+        let (timeline, warnings) = Timeline::resolve(
             composition.clone(),
             vec![source],
             &[speech],

@@ -49,7 +49,7 @@ fn resolved(elements: &[Value]) -> Resolved {
         regions: [(1, vec![(1000, 2500), (3000, 4000), (6000, 8000)])].into(),
         ..Speech::default()
     };
-    let resolved = Timeline::resolve_with_speech(
+    let resolved = Timeline::resolve(
         composition.clone(),
         sources.into(),
         &[speech],
@@ -383,7 +383,7 @@ fn detected_speech_without_words_is_reported_in_output_time() {
             digest: Digest([1; 32]),
             info: footage(30),
         };
-        let (_, warnings) = Timeline::resolve_with_speech(
+        let (_, warnings) = Timeline::resolve(
             composition,
             vec![source],
             &speech,

@@ -118,7 +118,7 @@ fn resolve_with(
         digest: Digest([number; 32]),
         info,
     });
-    Timeline::resolve(composition, sources.collect(), measure, &limits)
+    Timeline::resolve(composition, sources.collect(), &[], measure, &limits)
 }
 
 /// A timeline without warnings.

@@ -134,7 +134,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         render_pixels: u64::MAX,
         ..Limits::default()
     };
-    let resolved = Timeline::resolve(assumed, sources, measure, &limits);
+    let resolved = Timeline::resolve(assumed, sources, &[], measure, &limits);
     // The render judges what depends on its sources, or on the frames that it leaves out.
     let is_certain = is_timed
         && visible().all(|element| known[element.index].bounds && !element.has_hold())

@@ -52,6 +52,7 @@ pub(crate) fn compare(
     let (timeline, _) = Timeline::resolve(
         composition,
         sources.collect(),
+        &[],
         text.as_ref(),
         &Limits::default(),
     )

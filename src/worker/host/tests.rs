@@ -58,7 +58,8 @@ impl Made {
         };
         let engine = TextEngine::new();
         let (timeline, _) =
-            Timeline::resolve(order.composition.clone(), Vec::new(), &engine, &limits).unwrap();
+            Timeline::resolve(order.composition.clone(), Vec::new(), &[], &engine, &limits)
+                .unwrap();
         let rate = timeline.composition.frame_rate;
         let segments = plan::cut(timeline.frames, 64 * 64, rate, None, by_length());
         let facts = PlanFacts {
@@ -130,7 +131,14 @@ fn laying_out_text_counts_as_progress() {
         cache: crate::timeline::LayoutCache::default(),
         run: &run,
     };
-    Timeline::resolve(composition("one"), Vec::new(), &counted, &Limits::default()).unwrap();
+    Timeline::resolve(
+        composition("one"),
+        Vec::new(),
+        &[],
+        &counted,
+        &Limits::default(),
+    )
+    .unwrap();
     assert!(format!("{run:?}").contains("units: 1"), "{run:?}");
 }
 

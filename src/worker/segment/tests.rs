@@ -73,7 +73,7 @@ fn paint_with(
     };
     let limits = Limits::default();
     let (timeline, _) =
-        Timeline::resolve(composition, vec![source], text.as_ref(), &limits).unwrap();
+        Timeline::resolve(composition, vec![source], &[], text.as_ref(), &limits).unwrap();
     let stage = Stage::new(text, &timeline, std::slice::from_ref(&file), 1 << 20);
     let decoders = Decoders::new(engine, vec![file], 1 << 20);
     let mut painter = Painter::new(&mut tools, stage, &timeline, decoders);

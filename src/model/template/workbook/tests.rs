@@ -6,7 +6,8 @@ use zip::write::SimpleFileOptions;
 
 use super::*;
 use crate::composition::Dialect;
-use crate::template::{Table, Template};
+use crate::template::Template;
+use crate::template::tests::read_table;
 
 /// A cell's style is its index here.
 const CODES: [&str; 12] = [
@@ -207,7 +208,7 @@ proptest! {
         let variables = serde_json::Value::from_iter(header.into_iter().zip(kinds));
         let template = Template::new(json!({"variables": variables}), Dialect::Native).unwrap();
         let values = |bytes: &[u8]| {
-            let (table, _) = Table::from_csv(bytes, None, &template).unwrap();
+            let (table, _) = read_table(bytes, &template).unwrap();
             Vec::from_iter(table.rows.into_iter().map(|row| row.values))
         };
         prop_assert_eq!(values(of_rows(&sheet).as_bytes()), values(&csv.into_inner().unwrap()));

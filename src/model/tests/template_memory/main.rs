@@ -7,7 +7,7 @@ mod stressors;
 
 use framelane_model::composition::{Dialect, Json, Limits, Violation, validate};
 use framelane_model::template::{
-    BatchJson, Expanded, Missing, ParsedRows, Row, Table, Template, Values,
+    BatchJson, Expanded, Missing, Reading, Row, RowOptions, RowSource, Template, Values,
 };
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -53,6 +53,12 @@ fn dry_run(name: &str, request: &Request, missing: Missing) -> Result<(), Vec<Vi
             .map(drop)
             .map_err(|found| expanded.blame(found))
     })
+}
+
+/// The rows of a batch, which must all be valid.
+fn read_rows<R: Default + Extend<Row>>(source: RowSource<'_>, template: &Template) -> R {
+    let reading = Reading::<R>::of(source, template, &Values::new(), &RowOptions::default());
+    reading.unwrap().all_valid().unwrap().rows
 }
 
 /// Every unknown field that is checked allocates its message, so allocations count the work.
@@ -179,9 +185,9 @@ fn csv_columns_and_options_do_not_multiply() {
             1000,
         ),
     ] {
-        let (table, _) =
-            bounded(name, || Table::from_csv(csv.as_bytes(), None, &template)).unwrap();
-        assert_eq!(table.rows.len(), rows);
+        let source = RowSource::Text(csv.as_bytes(), None);
+        let read: Vec<Row> = bounded(name, || read_rows(source, &template));
+        assert_eq!(read.len(), rows);
     }
 }
 
@@ -193,8 +199,8 @@ fn empty_cells_at_the_end_of_a_line_are_not_stored() {
     for (lines, max_factor) in [(500, 5), (2, 12)] {
         let csv = format!("a{}\n", ",".repeat(1_000_000 / lines)).repeat(lines);
         let read = || {
-            let (table, _) = Table::from_csv(csv.as_bytes(), None, &template).unwrap();
-            assert_eq!(table.rows.len(), lines - 1);
+            let rows: Vec<Row> = read_rows(RowSource::Text(csv.as_bytes(), None), &template);
+            assert_eq!(rows.len(), lines - 1);
         };
         let factor = allocation_counter::measure(read).bytes_max / csv.len() as u64;
         assert!(
@@ -219,7 +225,6 @@ fn the_rows_of_a_batch_are_parsed_one_at_a_time() {
     const ROWS: usize = 1000;
     let request = json!({"variables": {"name": {"type": "text"}}});
     let template = Template::new(request, Dialect::Native).unwrap();
-    let shared = Values::new();
     let row = json!({"name": "Ana", "scores": vec![1; 100]});
     let cells = ",1".repeat(100);
     for (format, text) in [
@@ -231,14 +236,14 @@ fn the_rows_of_a_batch_are_parsed_one_at_a_time() {
         ),
     ] {
         let read = || {
-            let parsed = if format == "JSON" {
+            let count: RowCount = if format == "JSON" {
                 let body = BatchJson::parse(text.as_bytes(), MAX_BYTES).unwrap();
                 std::hint::black_box(body.digest());
-                ParsedRows::<RowCount>::of_json(body.rows.iter(), &template, &shared)
+                read_rows(RowSource::Json(&body.rows), &template)
             } else {
-                ParsedRows::of_csv(text.as_bytes(), None, &template, &shared)
+                read_rows(RowSource::Text(text.as_bytes(), None), &template)
             };
-            assert_eq!(parsed.unwrap().rows.0, ROWS);
+            assert_eq!(count.0, ROWS);
         };
         let factor = allocation_counter::measure(read).bytes_max / text.len() as u64;
         assert!(factor < 10, "{format}: {factor} times the size");

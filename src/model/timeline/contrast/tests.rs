@@ -60,7 +60,7 @@ fn composition(mut case: Value) -> Composition {
 }
 
 fn resolve(composition: Composition, sources: Vec<Source>) -> Timeline {
-    let resolved = Timeline::resolve(composition, sources, &Centered, &Limits::default());
+    let resolved = Timeline::resolve(composition, sources, &[], &Centered, &Limits::default());
     resolved.unwrap().0
 }
 

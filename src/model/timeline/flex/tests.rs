@@ -60,6 +60,7 @@ fn resolve(fields: &Value, sources: Vec<MediaInfo>) -> (Timeline, Vec<String>) {
     let (timeline, more) = Timeline::resolve(
         composition.clone(),
         sources.collect(),
+        &[],
         &Squares,
         &Limits::default(),
     )

@@ -38,24 +38,12 @@ pub struct Decision {
 }
 
 impl LateRequest {
-    /// `sources` and `speech` are as for [`Timeline::resolve_with_speech`].
+    /// `sources` and `speech` are as for [`Timeline::resolve`]. `listen` tells whether a fitted clip would lose only
+    /// silence.
     ///
     /// # Errors
     /// When a source does not suit its element, or does not speak a phrase.
     pub fn decide(
-        &self,
-        stand_in: Composition,
-        sources: &[Source],
-        speech: &[Speech],
-    ) -> Result<Decision, ResolveError> {
-        self.decide_listening(stand_in, sources, speech, &|_| None)
-    }
-
-    /// The same, which can tell whether a fitted clip would lose only silence.
-    ///
-    /// # Errors
-    /// As for [`Self::decide`].
-    pub fn decide_listening(
         &self,
         mut stand_in: Composition,
         sources: &[Source],

@@ -34,13 +34,13 @@ pub(super) fn resolved(
         info,
     }));
     let decision = late
-        .decide(composition, &sources, &[])
+        .decide(composition, &sources, &[], &|_| None)
         .map_err(|error| format!("{}: {error}", error.path))?;
     let limits = Limits::default();
     let (composition, _) = late
         .validate(&decision.numbers, &limits)
         .map_err(|found| format!("{}: {}", found[0].path, found[0].message))?;
-    let (timeline, _) = Timeline::resolve(composition, sources, &Lines, &limits).unwrap();
+    let (timeline, _) = Timeline::resolve(composition, sources, &[], &Lines, &limits).unwrap();
     let warnings = decision
         .warnings
         .iter()

@@ -100,7 +100,7 @@ impl Clip {
             .iter()
             .map(|video| source(&videos[*video](0)))
             .collect();
-        let (timeline, _) = Timeline::resolve(valid, sources, TEXT.as_ref(), &limits).unwrap();
+        let (timeline, _) = Timeline::resolve(valid, sources, &[], TEXT.as_ref(), &limits).unwrap();
         Self {
             timeline,
             videos,

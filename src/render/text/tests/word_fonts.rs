@@ -90,8 +90,14 @@ fn shrinking_scales_the_words() {
     }));
     assert!(request.font_families().contains("Noto Sans"));
     let engine = TextEngine::new();
-    let (timeline, warnings) =
-        Timeline::resolve(request.clone(), Vec::new(), &engine, &Limits::default()).unwrap();
+    let (timeline, warnings) = Timeline::resolve(
+        request.clone(),
+        Vec::new(),
+        &[],
+        &engine,
+        &Limits::default(),
+    )
+    .unwrap();
     assert!(warnings.is_empty(), "{warnings:?}");
     let style = style_of(&timeline.composition);
     assert_eq!(style.words[0].style.font_size, Some(4.0 * style.font_size));

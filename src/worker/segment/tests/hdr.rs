@@ -48,7 +48,7 @@ fn a_run_that_shares_decoders_equals_single_frames_that_do_not() {
         });
         let text = tools.text(&[]).unwrap();
         let (timeline, _) =
-            Timeline::resolve(composition, sources.to_vec(), text.as_ref(), &limits).unwrap();
+            Timeline::resolve(composition, sources.to_vec(), &[], text.as_ref(), &limits).unwrap();
         let stage = Stage::new(text, &timeline, &files, 1 << 20);
         let mut painter = Painter::new(&mut tools, stage, &timeline, decoders);
         let painted = frames.map(|frame| {
