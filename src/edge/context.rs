@@ -240,9 +240,7 @@ impl Shared {
             KeyForm::Decoded
         };
         let wall = self.parts.clock.wall();
-        self.sender
-            .send_signed_at(message, form, self.now(), wall)
-            .await
+        self.sender.send(message, form, self.now(), wall).await
     }
 
     /// The configuration.

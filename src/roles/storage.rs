@@ -159,7 +159,7 @@ pub fn destination(settings: &Settings, name: &str) -> anyhow::Result<Option<Des
             limits: S3Limits::default(),
         };
         let checksum = unless_empty(&described.checksum);
-        let destination = Destination::open_with_checksum(options, checksum.as_deref())?;
+        let destination = Destination::open(options, checksum.as_deref())?;
         Ok::<_, anyhow::Error>(destination)
     };
     open()

@@ -169,21 +169,6 @@ pub(crate) async fn purge_listed(
     result
 }
 
-/// Evicts entries, least recently used first, until the rest fit `max_bytes`, none was last used before `used_since` by
-/// the store's clock, and the disk has space for uploads. Returns the bytes that remain.
-///
-/// # Errors
-/// When the store fails.
-pub async fn trim(
-    store: &dyn ObjectStore,
-    max_bytes: u64,
-    used_since: LogTime,
-) -> Result<u64, StoreError> {
-    let sweep = Sweep::new("eviction");
-    let remaining = trim_with(&sweep, store, max_bytes, used_since).await?;
-    sweep.into_result().map(|()| remaining)
-}
-
 /// An entry as it is listed.
 #[derive(Debug, Default)]
 struct Stored {
@@ -192,24 +177,11 @@ struct Stored {
     objects: Vec<ObjectKey>,
 }
 
-/// [`trim`] as a round of a loop. An entry that cannot be deleted displaces others only if the disk is short of space.
-///
-/// # Errors
-/// When the cache cannot be listed.
+/// Evicts the entries among the cache's `objects`, least recently used first, until the rest fit `max_bytes`, none was last
+/// used before `used_since` by the store's clock, and the disk has space for uploads. Returns the bytes that remain. An
+/// entry that `sweep` cannot delete displaces others only if the disk is short of space.
 #[doc(hidden)]
-pub async fn trim_with(
-    sweep: &Sweep,
-    store: &dyn ObjectStore,
-    max_bytes: u64,
-    used_since: LogTime,
-) -> Result<u64, StoreError> {
-    let objects = store.list(keys::SEGMENTS).await?;
-    Ok(trim_listed(sweep, store, objects, max_bytes, used_since).await)
-}
-
-/// [`trim_with`] for a caller that has listed the cache's `objects`.
-#[doc(hidden)]
-pub async fn trim_listed(
+pub async fn trim(
     sweep: &Sweep,
     store: &dyn ObjectStore,
     objects: Vec<Listed>,
@@ -364,13 +336,19 @@ mod tests {
         assert_eq!(store.list(keys::SEGMENTS).await.unwrap(), []);
     }
 
+    async fn trimmed(store: &LocalStore, max_bytes: u64, used_since: LogTime) -> u64 {
+        let sweep = Sweep::new("eviction");
+        let objects = store.list(keys::SEGMENTS).await.unwrap();
+        trim(&sweep, store, objects, max_bytes, used_since).await
+    }
+
     #[tokio::test]
     async fn trimming_evicts_by_last_use_and_by_age() {
         let (_dir, store) = filled().await;
         restored(&store, entry(2, 1)).await;
-        assert!(trim(&store, 2 * MIN_ENTRY_BYTES, LogTime(0)).await.unwrap() > 0);
+        assert!(trimmed(&store, 2 * MIN_ENTRY_BYTES, LogTime(0)).await > 0);
         assert_eq!(cached(&store).await, [1, 3]);
-        assert_eq!(trim(&store, u64::MAX, LogTime(u64::MAX)).await.unwrap(), 0);
+        assert_eq!(trimmed(&store, u64::MAX, LogTime(u64::MAX)).await, 0);
         assert_eq!(store.list(keys::SEGMENTS).await.unwrap(), []);
     }
 }

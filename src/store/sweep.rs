@@ -43,7 +43,6 @@ pub struct Sweep {
 #[derive(Debug, Default)]
 struct Failures {
     backoffs: HashMap<(&'static str, String), Backoff>,
-    last: Option<StoreError>,
     window_start: Option<Instant>,
     /// Log lines in the current window.
     lines: u32,
@@ -150,7 +149,7 @@ impl Sweep {
         if failures.lines < LINES_PER_WINDOW {
             failures.lines += 1;
             let suppressed = std::mem::take(&mut failures.suppressed);
-            let cause = match &error {
+            let cause = match error {
                 StoreError::Io(source) => source.to_string(),
                 other => other.to_string(),
             };
@@ -159,7 +158,6 @@ impl Sweep {
         } else {
             failures.suppressed += 1;
         }
-        failures.last = Some(error);
     }
 
     /// Records the result of an item, for a loop that cannot use [`Self::each`].
@@ -198,12 +196,6 @@ impl Sweep {
     pub(crate) fn failures_of(&self, operation: &'static str, item: &dyn Display) -> u32 {
         self.backoff(operation, item)
             .map_or(0, |backoff| backoff.failures)
-    }
-
-    /// The last error, for a caller that runs a single round.
-    pub(crate) fn into_result(self) -> Result<(), StoreError> {
-        let last = self.lock().last.take();
-        last.map_or(Ok(()), Err)
     }
 
     fn backoff(&self, operation: &'static str, item: &dyn Display) -> Option<Backoff> {

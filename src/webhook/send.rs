@@ -56,23 +56,13 @@ impl Sender {
         })
     }
 
-    /// Posts `message`, signed at `now`; gives the receiver's status.
+    /// Posts `message`, and returns the receiver's status. The signatures state `wall`, which the receiver compares with
+    /// its own clock. The log time `now` only ends the overlap of a rotated secret.
     ///
     /// # Errors
-    /// Why there is none. The text discloses nothing about the internal network.
-    pub async fn send(
-        &self,
-        message: &Message<'_>,
-        form: KeyForm,
-        now: LogTime,
-    ) -> Result<u16, String> {
-        self.send_signed_at(message, form, now, now).await
-    }
-
-    /// Like [`Self::send`]. The signatures state `wall`, which the receiver compares with its own clock. The log time `now`
-    /// only ends the overlap of a rotated secret.
+    /// Why there is no status. The text discloses nothing about the internal network.
     #[doc(hidden)]
-    pub async fn send_signed_at(
+    pub async fn send(
         &self,
         message: &Message<'_>,
         form: KeyForm,

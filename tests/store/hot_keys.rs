@@ -83,7 +83,10 @@ async fn a_source_whose_marker_fails_is_stored_again() {
     .unwrap();
     let progress = AtomicU64::new(0);
     for _ in 0..2 {
-        fetcher.fetch("w", &url, scratch, &progress).await.unwrap();
+        fetcher
+            .fetch("w", &url, None, scratch, &progress)
+            .await
+            .unwrap();
     }
     assert_eq!(writes(&bench, "/where/sources/"), 2);
 }

@@ -139,7 +139,7 @@ async fn a_film_is_delivered_where_its_owner_wants_it() {
         prefix: String::new(),
         ..options(bench.server())
     };
-    let destination = Destination::open(options).unwrap();
+    let destination = Destination::open(options, None).unwrap();
     destination.probe(MINUTE).await.unwrap();
     let file = bench.scratch.path().join("made");
     let made = bytes(PART + 1);

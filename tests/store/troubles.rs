@@ -212,9 +212,7 @@ async fn api_requests_and_probes_get_the_cause_after_seven_attempts() {
 async fn a_destination_with_object_lock_gets_checksums() {
     let bench = Bench::s3().await;
     bench.server().require_checksums();
-    let open = |algorithm: Option<&str>| {
-        Destination::open_with_checksum(options(bench.server()), algorithm)
-    };
+    let open = |algorithm: Option<&str>| Destination::open(options(bench.server()), algorithm);
     assert!(open(Some("md5")).is_err());
     assert!(open(None).unwrap().probe(SOON).await.is_err());
     let destination = open(Some("sha256")).unwrap();
@@ -271,7 +269,7 @@ async fn what_the_server_will_not_copy_goes_through_us() {
 #[tokio::test]
 async fn a_streamed_delivery_is_visible_only_if_its_digest_matches() {
     let bench = Bench::s3().await;
-    let destination = Destination::open(options(bench.server())).unwrap();
+    let destination = Destination::open(options(bench.server()), None).unwrap();
     let about = framelane::store::ObjectAbout {
         content_type: "video/mp4".to_owned(),
         filename: None,

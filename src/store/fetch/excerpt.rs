@@ -142,7 +142,7 @@ impl Fetcher {
         let object = match object {
             Some((excerpt, Some(identity))) => return Ok((excerpt, identity)),
             Some((whole, None)) => whole,
-            None => self.fetch(workspace, url, scratch, progress).await?,
+            None => self.fetch(workspace, url, None, scratch, progress).await?,
         };
         // An edit that outgrows its excerpts keeps its cache keys.
         let whole = self
@@ -241,22 +241,9 @@ impl Fetcher {
     }
 
     /// Reads an excerpt of a stored source into the node's source cache, and not into the store. `None`: the whole is needed.
+    /// It starts from the excerpt `base` if there is one.
     #[doc(hidden)]
     pub async fn cache_excerpt(
-        &self,
-        object: &ObjectRef,
-        wanted: &dyn Wanted,
-        scratch: &Path,
-        progress: &AtomicU64,
-    ) -> Option<(ObjectRef, Pinned)> {
-        let index = BlockIndex::load(&*self.store, object).await?;
-        self.extend_excerpt(object, &index, None, wanted, scratch, progress)
-            .await
-    }
-
-    /// The same, starting from the excerpt `base` if there is one.
-    #[doc(hidden)]
-    pub async fn extend_excerpt(
         &self,
         object: &ObjectRef,
         index: &BlockIndex,

@@ -28,50 +28,17 @@ pub struct Imported {
     pub content_type: String,
     /// Its name, where the server or the link gives one.
     pub filename: Option<String>,
-    /// Always false: a playlist's separate audio is part of the import.
-    #[doc(hidden)]
-    pub has_separate_audio: bool,
 }
 
 impl Fetcher {
     /// Imports for `workspace` what a direct link, a share link, an HLS playlist or a web page's address leads
-    /// to. Files in the making lie in the directory `scratch`.
-    ///
-    /// # Errors
-    /// [`FetchError`], after all tries.
-    pub async fn import(
-        &self,
-        workspace: &str,
-        url: &str,
-        scratch: &Path,
-        progress: &Progress,
-    ) -> Result<Imported, FetchError> {
-        self.import_for(None, workspace, url, scratch, progress)
-            .await
-    }
-
-    /// Like [`Self::import`]. With an `owner`, the object is that asset's alone, and is never evicted.
-    ///
-    /// # Errors
-    /// [`FetchError`], after all retries.
-    pub async fn import_for(
-        &self,
-        owner: Option<AssetId>,
-        workspace: &str,
-        url: &str,
-        scratch: &Path,
-        progress: &Progress,
-    ) -> Result<Imported, FetchError> {
-        let imported = self.import_with_lengths(owner, workspace, url, scratch, progress);
-        Ok(imported.await?.0)
-    }
-
-    /// The same, with the lengths that an HLS playlist lists, for a comparison with the probed one.
+    /// to. Temporary files go into the directory `scratch`. With an `owner`, the object is that asset's alone, and is
+    /// never evicted. Also returns the lengths that an HLS playlist lists, for a comparison with the probed one.
     ///
     /// # Errors
     /// [`FetchError`], after all retries.
     #[doc(hidden)]
-    pub async fn import_with_lengths(
+    pub async fn import(
         &self,
         owner: Option<AssetId>,
         workspace: &str,
@@ -120,7 +87,6 @@ impl Fetcher {
                         object: self.put_body(owner, &body, &file.0, progress).await?,
                         content_type: content_type.to_owned(),
                         filename,
-                        has_separate_audio: false,
                     };
                     return Ok((imported, Vec::new()));
                 }
@@ -189,7 +155,6 @@ impl Fetcher {
             object: self.put(owner, (sha256, size), path, progress).await?,
             content_type: content_type.to_owned(),
             filename,
-            has_separate_audio: false,
         })
     }
 }

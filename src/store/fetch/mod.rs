@@ -182,26 +182,12 @@ impl Fetcher {
     }
 
     /// Brings what `url` leads to into the store, for `workspace`. `progress` counts bytes
-    /// received; files in the making lie in the directory `scratch`.
-    ///
-    /// # Errors
-    /// [`FetchError`], after all tries.
-    pub async fn fetch(
-        &self,
-        workspace: &str,
-        url: &str,
-        scratch: &Path,
-        progress: &AtomicU64,
-    ) -> Result<ObjectRef, FetchError> {
-        self.fetch_limited(workspace, url, None, scratch, progress)
-            .await
-    }
-
-    /// Like [`Self::fetch`], for a kind of file that may have its own size limit.
+    /// received; temporary files go into the directory `scratch`. `limit` is that of the expected kind of file, if it
+    /// has its own.
     ///
     /// # Errors
     /// [`FetchError`], after all retries.
-    pub async fn fetch_limited(
+    pub async fn fetch(
         &self,
         workspace: &str,
         url: &str,

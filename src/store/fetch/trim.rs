@@ -49,26 +49,12 @@ impl Fetcher {
         self
     }
 
-    /// Deletes the `unwanted` sources, except those that `needs()` may cover, which it returns.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub async fn delete(
-        &self,
-        unwanted: &BTreeSet<ObjectKey>,
-        needs: impl FnOnce() -> Needs + Send,
-    ) -> Result<BTreeSet<ObjectKey>, StoreError> {
-        let sweep = Sweep::new("deletions");
-        let kept = self.delete_with(&sweep, unwanted, needs).await?;
-        sweep.into_result().map(|()| kept.in_use)
-    }
-
-    /// [`Self::delete`] as a round of a loop.
+    /// Deletes the `unwanted` sources as a round of `sweep`, except those that `needs()` may cover.
     ///
     /// # Errors
     /// When the sources cannot be listed.
     #[doc(hidden)]
-    pub async fn delete_with(
+    pub async fn delete(
         &self,
         sweep: &Sweep,
         unwanted: &BTreeSet<ObjectKey>,
@@ -108,26 +94,12 @@ impl Fetcher {
     /// Removes the sources that were not used for long. Of the others those go that were used
     /// longest ago, until `max_bytes` hold the rest and the disk has room for more. Those of
     /// `needs()` and the files that assets own stay and do not count; `needs` is called once nothing can be taken into use.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub async fn trim(
-        &self,
-        max_bytes: u64,
-        needs: impl FnOnce() -> Needs + Send,
-    ) -> Result<(), StoreError> {
-        let sweep = Sweep::new("eviction");
-        self.trim_with(&sweep, max_bytes, needs).await?;
-        sweep.into_result()
-    }
-
-    /// [`Self::trim`] as a round of a loop. A source that cannot be deleted displaces others only if the disk is short
-    /// of space.
+    /// A source that `sweep` cannot delete displaces others only if the disk is short of space.
     ///
     /// # Errors
     /// When the sources cannot be listed.
     #[doc(hidden)]
-    pub async fn trim_with(
+    pub async fn trim(
         &self,
         sweep: &Sweep,
         max_bytes: u64,

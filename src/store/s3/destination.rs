@@ -26,22 +26,12 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// A destination in the bucket; it is not spoken to yet.
-    ///
-    /// # Errors
-    /// [`StoreError::Io`] when the description cannot be used.
-    pub fn open(options: S3Options) -> Result<Self, StoreError> {
-        Self::open_with_checksum(options, None)
-    }
-
-    /// Like [`Destination::open`], but uploads carry a checksum, as Object Lock requires.
+    /// A destination in the bucket, which is not contacted yet. With an `algorithm`, uploads carry a checksum, as Object
+    /// Lock requires.
     ///
     /// # Errors
     /// [`StoreError::Io`] for invalid options, or an algorithm other than `sha256` and `crc64nvme`.
-    pub fn open_with_checksum(
-        options: S3Options,
-        algorithm: Option<&str>,
-    ) -> Result<Self, StoreError> {
+    pub fn open(options: S3Options, algorithm: Option<&str>) -> Result<Self, StoreError> {
         let checksum = match algorithm {
             None => None,
             Some("sha256") => Some(Checksum::SHA256),

@@ -241,7 +241,7 @@ async fn make(
     let read =
         shared
             .fetcher
-            .extend_excerpt(object, &index, base, &wanted, scratch.path(), progress);
+            .cache_excerpt(object, &index, base, &wanted, scratch.path(), progress);
     let (excerpt, pinned) = read.await.unzip();
     // It fails only if the entry was removed meanwhile.
     let _ = guard.insert(excerpt.ok_or_else(|| Instant::now() + RETRY_AFTER));

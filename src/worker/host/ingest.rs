@@ -91,13 +91,10 @@ async fn import(
 ) -> Result<Taken, FetchFailure> {
     let seen = shared.transfers.begin(asset.id());
     let workspace = &asset.new.workspace;
-    let importing = shared.fetcher.import_with_lengths(
-        Some(asset.id()),
-        workspace,
-        url,
-        scratch,
-        seen.progress(),
-    );
+    let importing =
+        shared
+            .fetcher
+            .import(Some(asset.id()), workspace, url, scratch, seen.progress());
     let importing = shared.fetcher.pausing(workspace, url, Box::pin(importing));
     tokio::pin!(importing);
     let mut ticks = tokio::time::interval(LOOK_EVERY);
@@ -166,7 +163,11 @@ async fn fetched(
     progress: &Arc<AtomicU64>,
 ) -> Result<Taken, Failure> {
     let workspace = &asset.new.workspace;
-    let download = Box::pin(shared.fetcher.fetch(workspace, url, scratch, progress));
+    let download = Box::pin(
+        shared
+            .fetcher
+            .fetch(workspace, url, None, scratch, progress),
+    );
     let fetched = shared.fetcher.pausing(workspace, url, download).await;
     let object = fetched.map_err(|unfetched| {
         let mut failed = without_element(&unfetched, "source_url");

@@ -246,7 +246,7 @@ pub(super) async fn fetch_one(
     let limit = size_limit(used.kind);
     let download = async {
         if limit.is_some() {
-            let fetched = fetcher.fetch_limited(workspace, &used.url, limit, scratch, progress);
+            let fetched = fetcher.fetch(workspace, &used.url, limit, scratch, progress);
             return Ok(Fetched::Whole(fetched.await?));
         }
         let wanted = spans.map(|spans| {

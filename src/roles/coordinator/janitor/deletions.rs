@@ -344,7 +344,7 @@ impl Sources {
             needs
         };
         let sweep = &self.deletions.sweep;
-        let kept = self.fetcher.delete_with(sweep, &unwanted, needs).await;
+        let kept = self.fetcher.delete(sweep, &unwanted, needs).await;
         kept.unwrap_or_else(|error| {
             sweep.report("list", &keys::SOURCES, error);
             Undeleted {

@@ -71,8 +71,7 @@ impl Segments {
         let count = objects.len();
         metrics::cache_size(
             "segment",
-            segment_cache::trim_listed(&self.sweep, store, objects, self.max_bytes, used_since)
-                .await,
+            segment_cache::trim(&self.sweep, store, objects, self.max_bytes, used_since).await,
         );
         delete_late_entries(&self.sweep, store, state).await?;
         Ok(count)

@@ -88,10 +88,7 @@ impl Sources {
             needs.named.extend(inherited);
             needs
         };
-        let trimmed = self
-            .fetcher
-            .trim_with(&self.eviction, self.most, needs)
-            .await;
+        let trimmed = self.fetcher.trim(&self.eviction, self.most, needs).await;
         if let Ok(stored) = &stored {
             self.delete_unowned(stored, &state, hold).await;
         }

@@ -119,7 +119,7 @@ impl Bench {
         let progress = Progress::default();
         let imported = self
             .fetcher
-            .import("default", url, self.scratch.path(), &progress)
+            .import(None, "default", url, self.scratch.path(), &progress)
             .await;
         imported.unwrap_err()
     }

@@ -300,7 +300,7 @@ pub(super) async fn imported_by(
     .with_playlists(true);
     fetcher.ffmpeg = program;
     let (imported, lengths) = fetcher
-        .import_with_lengths(None, "own", &url, directory, &Progress::default())
+        .import(None, "own", &url, directory, &Progress::default())
         .await?;
     let is_remuxed = program == "ffmpeg" && imported.content_type.ends_with("mp4");
     assert_eq!(

@@ -195,9 +195,9 @@ async fn the_video_of_a_page_is_imported() {
     let progress = Progress::default();
     let url = format!("http://127.0.0.1:{port}/page");
     let imported = fetcher
-        .import("default", &url, directory.path(), &progress)
+        .import(None, "default", &url, directory.path(), &progress)
         .await;
-    let imported = imported.unwrap();
+    let (imported, _) = imported.unwrap();
     assert_eq!(imported.object.sha256, digest(&clip()));
     assert_eq!(store.get(&imported.object.key).await.unwrap(), clip());
     assert_eq!(imported.content_type, "video/mp4");
@@ -210,7 +210,7 @@ async fn the_video_of_a_page_is_imported() {
 
     let url = format!("http://127.0.0.1:{port}/nothing");
     let error = fetcher
-        .import("default", &url, directory.path(), &progress)
+        .import(None, "default", &url, directory.path(), &progress)
         .await;
     let error = error.unwrap_err();
     assert_eq!(error.code(), "import_unsupported", "{error}");

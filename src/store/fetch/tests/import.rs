@@ -72,7 +72,7 @@ async fn progress_counts_received_and_expected_bytes() {
     let progress = Progress::default();
     let importing = bench
         .fetcher
-        .import(OWN, &url, bench.directory.path(), &progress);
+        .import(None, OWN, &url, bench.directory.path(), &progress);
     let watching = async {
         while progress.received() < 8 {
             tokio::task::yield_now().await;

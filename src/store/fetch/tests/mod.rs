@@ -160,7 +160,7 @@ impl Bench {
         let progress = AtomicU64::new(0);
         let fetched = self
             .fetcher
-            .fetch(OWN, url, self.directory.path(), &progress);
+            .fetch(OWN, url, None, self.directory.path(), &progress);
         let result = fetched.await;
         self.is_tidy(url);
         result
@@ -170,8 +170,8 @@ impl Bench {
         let progress = Progress::default();
         let imported = self
             .fetcher
-            .import(OWN, url, self.directory.path(), &progress);
-        let result = imported.await;
+            .import(None, OWN, url, self.directory.path(), &progress);
+        let result = imported.await.map(|(imported, _)| imported);
         if let Ok(imported) = &result {
             assert_eq!(imported.object.key, keys::source(imported.object.sha256));
             assert_eq!(progress.received(), imported.object.size, "{url}");
@@ -301,7 +301,7 @@ async fn an_unchanged_source_is_not_downloaded_again_even_after_a_restart() {
     .unwrap();
     let progress = AtomicU64::new(0);
     let again = restarted
-        .fetch(OWN, &url, bench.directory.path(), &progress)
+        .fetch(OWN, &url, None, bench.directory.path(), &progress)
         .await;
     assert_eq!(again.unwrap(), first);
     assert_eq!(

@@ -159,7 +159,7 @@ async fn a_line_that_breaks_every_few_bytes_is_enough_for_a_long_download() {
     let alive = AtomicU64::new(0);
     let object = bench
         .fetcher
-        .fetch(OWN, &url, scratch, &alive)
+        .fetch(OWN, &url, None, scratch, &alive)
         .await
         .unwrap();
     assert_eq!(bench.store.get(&object.key).await.unwrap(), body);
@@ -277,7 +277,7 @@ async fn small_kinds_are_rejected_before_the_transfer_ends() {
     for response in [answer("200 OK", "", 400 << 20, ""), chunked] {
         let (url, _server) = scripted(vec![response]).await;
         let progress = AtomicU64::new(0);
-        let fetched = bench.fetcher.fetch_limited(
+        let fetched = bench.fetcher.fetch(
             OWN,
             &url,
             Some(SizeLimit::CAPTIONS),

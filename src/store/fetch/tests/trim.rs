@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use framelane_types::LogTime;
 
 use super::*;
+use crate::sweep::Sweep;
 
 /// Nothing is needed by name.
 fn needs(used_from: LogTime, used_here_from: Option<Instant>) -> Needs {
@@ -13,6 +14,12 @@ fn needs(used_from: LogTime, used_here_from: Option<Instant>) -> Needs {
         used_here_from,
         named: BTreeSet::new(),
     }
+}
+
+async fn trim(bench: &Bench, max_bytes: u64, needs: Needs) {
+    let sweep = Sweep::new("eviction");
+    let trimmed = bench.fetcher.trim(&sweep, max_bytes, || needs);
+    trimmed.await.unwrap();
 }
 
 #[tokio::test]
@@ -27,12 +34,12 @@ async fn trimming_spares_what_was_used_lately_by_either_clock() {
         ("used later by the store's clock", needs(0, Some(later))),
     ];
     for (what, needs) in stays {
-        bench.fetcher.trim(0, || needs).await.unwrap();
+        trim(&bench, 0, needs).await;
         let found = bench.store.head(&object.key).await.unwrap();
         assert_eq!(found, Some(object.size), "{what}");
     }
     let needs = needs(u64::MAX, Some(later));
-    bench.fetcher.trim(0, || needs).await.unwrap();
+    trim(&bench, 0, needs).await;
     assert_eq!(bench.store.head(&object.key).await.unwrap(), None);
 }
 
@@ -58,7 +65,7 @@ async fn a_source_ends_at_the_mark_of_the_disk_and_makes_room_for_others() {
         "{refused:?}"
     );
     let needs = needs(LogTime(u64::MAX), Some(Instant::now()));
-    bench.fetcher.trim(u64::MAX, || needs).await.unwrap();
+    trim(&bench, u64::MAX, needs).await;
     assert_eq!(bench.store.head(&kept.key).await.unwrap(), None);
 }
 
@@ -82,7 +89,7 @@ async fn what_was_not_used_for_long_goes_however_much_room_there_is() {
         ("of an upload, or of a render under way", named, true),
         ("unused for longer", needs(due, later), false),
     ] {
-        bench.fetcher.trim(u64::MAX, || needs).await.unwrap();
+        trim(&bench, u64::MAX, needs).await;
         let found = bench.store.head(&object.key).await.unwrap();
         assert_eq!(found.is_some(), stays, "{what}");
     }
