@@ -4,5 +4,5 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     // The variable is read here, so that a new commit recompiles only this file.
-    framelane::cli::run_with_commit(option_env!("FRAMELANE_COMMIT"))
+    framelane::cli::run(option_env!("FRAMELANE_COMMIT"))
 }

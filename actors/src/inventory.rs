@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use cluster::State;
 use cluster::model::{Digest, NodeId, ObjectRef, Requirement};
 use cluster::state::Job;
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
@@ -126,9 +125,6 @@ impl Inventory {
     }
 }
 
-/// Reads the font families that a stored request names.
-pub type FontReader = Box<dyn Fn(ObjectRef) -> BoxFuture<'static, BTreeSet<String>> + Send + Sync>;
-
 /// What a render needs of the nodes that plan and render it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Needs {
@@ -179,18 +175,7 @@ impl Inventories {
         job.pin().is_none_or(|pin| self.of(node).meets(pin))
     }
 
-    /// Lets the scheduler place renders by their fonts. Only the first call counts.
-    pub fn read_fonts_with(&self, reader: FontReader) {
-        self.read_needs_with(Box::new(move |request| {
-            let needs = reader(request).map(|fonts| Needs {
-                fonts,
-                ..Needs::default()
-            });
-            needs.boxed()
-        }));
-    }
-
-    /// The same, also by their codecs.
+    /// Lets the scheduler place renders by their fonts and codecs. Only the first call counts.
     #[doc(hidden)]
     pub fn read_needs_with(&self, reader: NeedsReader) {
         self.reader.get_or_init(|| reader);

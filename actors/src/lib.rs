@@ -58,7 +58,7 @@ mod webhook_queue;
 pub use billing::Billing;
 pub use config::{Config, NodeConfig, Timings, WorkerCommand};
 pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
-pub use inventory::{FontReader, Inventories, Inventory, SPEECH_ADVICE, Service};
+pub use inventory::{Inventories, Inventory, SPEECH_ADVICE, Service};
 #[doc(hidden)]
 pub use inventory::{Needs, NeedsReader};
 pub use live::{Health, NodeView};

@@ -97,20 +97,12 @@ impl Backup {
         BackupWriter::create(self, path)?.finish()
     }
 
-    /// Reads the file at `path`.
+    /// Reads the file at `path`, with the stored objects that it carries.
     ///
     /// # Errors
     /// [`BackupError`], also for a state of a later build.
-    pub fn read(path: &Path) -> Result<Self, BackupError> {
-        Ok(Self::read_with_objects(path)?.0)
-    }
-
-    /// The same, with the stored objects that the file carries.
-    ///
-    /// # Errors
-    /// As [`Self::read`].
     #[doc(hidden)]
-    pub fn read_with_objects(path: &Path) -> Result<(Self, BackupObjects), BackupError> {
+    pub fn read(path: &Path) -> Result<(Self, BackupObjects), BackupError> {
         let mut file = BufReader::with_capacity(BUFFER, File::open(path)?);
         let mut head = String::new();
         let first = (&mut file).take(256).read_line(&mut head);
@@ -296,12 +288,12 @@ mod tests {
         backup.write(&file).unwrap_err();
 
         let data_dir = place.path().join("b");
-        let read = Backup::read(&file).unwrap();
+        let (read, _) = Backup::read(&file).unwrap();
         assert_eq!(read.cluster_id, cluster_id);
         let identity = read.restore(&data_dir, "b:1").await.unwrap();
         assert_ne!(identity.cluster_id, cluster_id);
-        let again = Backup::read(&file).unwrap().restore(&data_dir, "b:1");
-        again.await.unwrap_err();
+        let (again, _) = Backup::read(&file).unwrap();
+        again.restore(&data_dir, "b:1").await.unwrap_err();
         for round in 1..=2 {
             let second: Coordinator = link.open(&data_dir, "b:1", &[]).await.unwrap();
             assert_eq!(second.identity().cluster_id, identity.cluster_id);

@@ -26,8 +26,7 @@ use crate::roles::storage;
 use crate::settings::Settings;
 use crate::store::{fail_fast, keys};
 
-pub use restore::restore;
-pub(crate) use restore::{Options, Report, Takeover, check, restore_with_report};
+pub(crate) use restore::{Options, Report, Takeover, check, restore};
 pub(crate) use series::write_series;
 pub(crate) use successors::SuccessorActs;
 

@@ -11,7 +11,7 @@ use cluster::command::{Command, Outcome, Rejection};
 use cluster::coordinator::{Coordinator, propose_through};
 use cluster::model::{ApiKey, KeyId, KeyRestrictions, LogIndex};
 
-use crate::edge::{DrawnKey, restricted_key_description, store_act};
+use crate::edge::{DrawnKey, key_description, store_act};
 use crate::internal::{Client, Credentials, Handshake};
 use crate::roles::coordinator::{InternalLink, advertised, open_alone, wait_for_cluster};
 use crate::roles::storage;
@@ -95,7 +95,7 @@ impl KeyStore {
     /// A key as the API shows it.
     pub(crate) fn describe(&self, key: &ApiKey) -> serde_json::Value {
         let state = self.coordinator.state();
-        restricted_key_description(
+        key_description(
             key,
             state.key_restrictions(key.id),
             state.key_last_used(key.id),

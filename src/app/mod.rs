@@ -234,7 +234,7 @@ impl App {
                 draining: draining.clone(),
                 exposition,
             };
-            let edge = Edge::with_fonts(parts, &crate::roles::fonts::library(&settings).into())?;
+            let edge = Edge::new(parts, &crate::roles::fonts::library(&settings).into())?;
             webhooks.attach(&edge);
             if let Some(client) = &access.client {
                 let client = client.clone();

@@ -246,7 +246,7 @@ pub(super) fn run(call: &ClusterCall) -> anyhow::Result<ExitCode> {
                 replace: *replace,
                 successor_acts: *successor_acts,
             };
-            let restoring = backup::restore_with_report(&settings, file, options);
+            let restoring = backup::restore(&settings, file, options);
             let (cluster, report) = runtime()?.block_on(restoring)?;
             for fact in &report.facts {
                 errln!("{fact}");

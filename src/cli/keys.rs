@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::admin_api::{AdminApi, ServerChoice, printable, runtime, workspace_name};
 use crate::app::keys::{KeyStore, create_in_cluster};
-use crate::edge::{DrawnKey, draw_key, key_description, restricted_key_description};
+use crate::edge::{DrawnKey, draw_key, key_description};
 use crate::settings::{Role, Settings};
 
 /// 100 years, which keeps an expiry within the range of RFC 3339.
@@ -142,7 +142,7 @@ async fn create(
     let made = match place.keys()? {
         // Never as a member: only the API checks that every coordinator can decode the command.
         Keys::Server(server) if is_restricted => {
-            let wanted = restricted_key_description(&drawn().kept, restrictions, None);
+            let wanted = key_description(&drawn().kept, restrictions, None);
             create_restricted(&server, body, &wanted).await?
         }
         Keys::Server(_) if let Some(made) = in_cluster(drawn(), place).await? => made,
@@ -237,7 +237,7 @@ async fn in_cluster(drawn: DrawnKey, place: &Place) -> anyhow::Result<Option<Val
     if !settings.runs(Role::Coordinator) {
         return Ok(None);
     }
-    let mut made = key_description(&drawn.kept);
+    let mut made = key_description(&drawn.kept, KeyRestrictions::default(), None);
     let Some(text) = create_in_cluster(&settings, drawn).await? else {
         return Ok(None);
     };

@@ -274,14 +274,9 @@ struct ServerFlags {
     roles: Option<Vec<String>>,
 }
 
-/// Reads the call, carries it out, and returns its exit status.
-pub fn run() -> ExitCode {
-    run_with_commit(None)
-}
-
-/// Like [`run`], with the build's commit for `--version`.
+/// Reads the call, carries it out, and returns its exit status. `commit` is that of the build, for `--version`.
 #[doc(hidden)]
-pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
+pub fn run(commit: Option<&str>) -> ExitCode {
     let matches = version::command(commit).get_matches();
     let call = Call::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match call.command {

@@ -146,17 +146,12 @@ impl Deref for Edge {
 }
 
 impl Edge {
-    /// An edge made of `parts`.
+    /// An edge made of `parts`, with installed `fonts` in addition to the bundled ones.
     ///
     /// # Errors
     /// When the TLS library or its trust roots cannot be set up.
-    pub fn new(parts: Parts) -> Result<Self, reqwest::Error> {
-        Self::with_fonts(parts, &FontFiles::default())
-    }
-
-    /// Like [`Self::new`], with installed fonts in addition to the bundled ones.
     #[doc(hidden)]
-    pub fn with_fonts(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
+    pub fn new(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
         let signer = Signer::new(parts.config.signing_keys.clone());
         let sender = Sender::new(parts.guard.clone(), parts.sealer.clone())?;
         let limiter = Limiter::of(&parts);

@@ -81,8 +81,6 @@ pub use access::record_key_use;
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
 #[doc(hidden)]
 pub use acts::{record_acts, store_act};
-#[doc(hidden)]
-pub use admin::restricted_key_description;
 pub use admin::{key_description, remember_jobs};
 #[doc(hidden)]
 pub use batches::{delete_erased, erased_rows, feed_batches};

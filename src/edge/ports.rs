@@ -73,18 +73,12 @@ pub trait Observer: Send + Sync + 'static {
 
 /// Draws single frames, here or on another machine.
 pub trait Previewer: Send + Sync + 'static {
-    /// Draws what is asked for.
-    fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>>;
-
-    /// The same for a request with late values, whose composition is a stand-in. By default, no node can draw it.
-    #[doc(hidden)]
-    fn draw_late(
+    /// Draws what is asked for. With `late`, the request's composition is its stand-in.
+    fn draw(
         &self,
-        _request: PreviewRequest,
-        _late: LateRequest,
-    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
-        Box::pin(async { Err(PreviewError::Unavailable) })
-    }
+        request: PreviewRequest,
+        late: Option<LateRequest>,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>>;
 
     /// Whether a preview of any server is in progress on a render node, or has recently found none.
     fn wants_node(&self) -> BoxFuture<'static, bool> {

@@ -269,10 +269,7 @@ pub(super) async fn respond(
         with_checkerboard: accepted().any(|accept| accept.contains("matte=checkerboard")),
         as_jpeg,
     };
-    let drawing = match late {
-        Some(late) => edge.parts.previewer.draw_late(request, late),
-        None => edge.parts.previewer.draw(request),
-    };
+    let drawing = edge.parts.previewer.draw(request, late);
     let mut drawn = drawing.await.map_err(|mut error| {
         if let PreviewError::Failed(failure) = &mut error {
             failure.path = failure.path.take().map(|path| expanded.origin(&path).0);

@@ -47,26 +47,7 @@ pub(crate) struct RelayedPreviews {
 }
 
 impl Previewer for RelayedPreviews {
-    fn draw(&self, request: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>> {
-        self.draw_anywhere(request, None)
-    }
-
-    fn draw_late(
-        &self,
-        request: PreviewRequest,
-        late: LateRequest,
-    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
-        self.draw_anywhere(request, Some(late))
-    }
-
-    fn wants_node(&self) -> BoxFuture<'static, bool> {
-        let previews = self.clone();
-        async move { previews.leader_wants_node().await.unwrap_or_default() }.boxed()
-    }
-}
-
-impl RelayedPreviews {
-    fn draw_anywhere(
+    fn draw(
         &self,
         request: PreviewRequest,
         late: Option<LateRequest>,
@@ -77,7 +58,7 @@ impl RelayedPreviews {
                 && takes_work(&way.log, *node)
                 && own.0.can_draw(&request)
             {
-                return own.0.draw_with_late(request, late).await;
+                return own.0.draw(request, late).await;
             }
             let request =
                 order::encode_with_late(&request, late.as_ref()).map_err(|error| engine(&error))?;
@@ -89,6 +70,13 @@ impl RelayedPreviews {
         })
     }
 
+    fn wants_node(&self) -> BoxFuture<'static, bool> {
+        let previews = self.clone();
+        async move { previews.leader_wants_node().await.unwrap_or_default() }.boxed()
+    }
+}
+
+impl RelayedPreviews {
     /// `None`: the leader is unreachable, or of a build without this route.
     async fn leader_wants_node(&self) -> Option<bool> {
         if self.log.leads() {
@@ -232,7 +220,7 @@ pub(crate) async fn draw_for_others(
                 let (own, source) = (own.clone(), source.clone());
                 drawing.spawn(offload(async move {
                     let drawn = match order::decode_with_late(&request) {
-                        Ok((request, late)) => own.0.draw_with_late(request, late).await,
+                        Ok((request, late)) => own.0.draw(request, late).await,
                         Err(error) => Err(engine(&error).into()),
                     };
                     match Answer::encode(drawn) {

@@ -16,12 +16,13 @@ use bytes::Bytes;
 use cluster::command::Command;
 use cluster::coordinator::ChangeError;
 use cluster::model::{JobId, LogTime, NodeId, RanTime};
-use framelane::composition::{Dialect, Limits};
+use framelane::composition::{Dialect, LateRequest, Limits};
 use framelane::edge::{
     Access, ActorBody, Edge, EdgeConfig, EdgeLimits, NodeDetails, NodeHealth, NodeSight,
     ObservedProgress, Observer, Parts, Previewer, Quota, RaftBody, SigningKey, draw_key,
     publish_changes, router,
 };
+use framelane::render::text::FontFiles;
 use framelane::store::fetch::Guard;
 use framelane::telemetry::metrics::Exposition;
 use framelane::webhook::Sealer;
@@ -161,7 +162,7 @@ impl World {
         let observer = Arc::new(Sights::default());
         let conversions = Arc::new(Conversions::default());
         let draining = CancellationToken::new();
-        let edge = Edge::new(Parts {
+        let parts = Parts {
             coordinator: coordinator.clone(),
             observer: observer.clone(),
             previewer: Arc::new(NoPreviews),
@@ -173,8 +174,8 @@ impl World {
             guard,
             draining: draining.clone(),
             exposition: Exposition::detached(),
-        })
-        .expect("an edge can be made");
+        };
+        let edge = Edge::new(parts, &FontFiles::default()).expect("an edge can be made");
         // It ends with the test's runtime.
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             runtime.spawn(publish_changes(edge.clone(), CancellationToken::new()));
@@ -459,7 +460,11 @@ pub(crate) struct Sights {
 struct NoPreviews;
 
 impl Previewer for NoPreviews {
-    fn draw(&self, _: PreviewRequest) -> BoxFuture<'static, Result<Preview, PreviewError>> {
+    fn draw(
+        &self,
+        _: PreviewRequest,
+        _: Option<LateRequest>,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
         async { Err(PreviewError::Unavailable) }.boxed()
     }
 }

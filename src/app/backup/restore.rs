@@ -48,20 +48,11 @@ pub(crate) struct Options {
 }
 
 /// Restores the backup `file` into the data directory of `settings`, as the first coordinator of a new
-/// cluster, and takes over the object store. Returns the new cluster's id.
+/// cluster, and takes over the object store. Returns the new cluster's id, and a report.
 ///
 /// # Errors
 /// When the directory has a log already, the file is not a backup, or a cluster is running on the store.
-pub async fn restore(settings: &Settings, file: &Path) -> anyhow::Result<String> {
-    let (cluster_id, report) = restore_with_report(settings, file, Options::default()).await?;
-    for warning in report.warnings {
-        tracing::warn!("{warning}");
-    }
-    Ok(cluster_id)
-}
-
-/// The same, with its report.
-pub(crate) async fn restore_with_report(
+pub(crate) async fn restore(
     settings: &Settings,
     file: &Path,
     options: Options,
@@ -170,7 +161,7 @@ pub(crate) async fn check(
 }
 
 fn read(file: &Path) -> anyhow::Result<(Backup, BackupObjects)> {
-    let backup = Backup::read_with_objects(file);
+    let backup = Backup::read(file);
     backup.with_context(|| format!("failed to restore `{}`", file.display()))
 }
 

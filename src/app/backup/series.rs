@@ -97,7 +97,7 @@ fn take_carried(file: &Path, lost: &mut BTreeSet<ObjectKey>) -> Result<bool, Bac
     if before == 0 {
         return Ok(false);
     }
-    let (_, carried) = Backup::read_with_objects(file)?;
+    let (_, carried) = Backup::read(file)?;
     lost.retain(|key| !carried.has(key));
     let count = before - lost.len();
     if count > 0 {

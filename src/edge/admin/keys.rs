@@ -219,13 +219,8 @@ fn describe(key: &ApiKey, restrictions: KeyRestrictions, last_used: Option<LogTi
     }
 }
 
-/// An unrestricted, unused key as the API shows it, without the secret.
-pub fn key_description(key: &ApiKey) -> Value {
-    restricted_key_description(key, KeyRestrictions::default(), None)
-}
-
-/// Any key as the API shows it, without the secret.
-pub fn restricted_key_description(
+/// A key as the API shows it, without the secret.
+pub fn key_description(
     key: &ApiKey,
     restrictions: KeyRestrictions,
     last_used: Option<LogTime>,

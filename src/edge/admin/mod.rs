@@ -25,10 +25,10 @@ pub(super) use jobs::{
     __path_cancel_job, __path_change_job, __path_job, __path_jobs, __path_retry_job, cancel_job,
     change_job, job, jobs, retry_job,
 };
+pub use keys::key_description;
 pub(super) use keys::{
     __path_create_key, __path_keys, __path_revoke_key, create_key, keys, revoke_key, violation,
 };
-pub use keys::{key_description, restricted_key_description};
 pub use memory::remember_jobs;
 pub(super) use memory::{JobMemory, empty as empty_memory};
 pub(super) use nodes::{

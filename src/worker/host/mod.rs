@@ -57,7 +57,7 @@ pub use deliver::Bucket;
 pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 #[doc(hidden)]
 pub use offload::offload;
-pub use previews::{FetchedPreview, Previews};
+pub use previews::Previews;
 #[doc(hidden)]
 pub use request::composition as stored_composition;
 #[doc(hidden)]

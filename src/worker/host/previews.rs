@@ -34,19 +34,13 @@ const FRESH: Duration = Duration::from_secs(60);
 const REMEMBERED: usize = 1_000;
 
 /// A request whose sources are on this node. Its files are removed with it.
-pub struct FetchedPreview {
+struct FetchedPreview {
     order: PreviewOrder,
     late: Option<LateRequest>,
     workspace: String,
     ticket: Ticket,
     dirs: RunDirs,
     _removed: Unfinished,
-}
-
-impl std::fmt::Debug for FetchedPreview {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("FetchedPreview").finish_non_exhaustive()
-    }
 }
 
 /// Draws previews on this node, one at a time.
@@ -93,43 +87,29 @@ impl Host {
 }
 
 impl Previews {
-    /// Draws what is asked for, after those whose sources were there before.
-    ///
-    /// # Errors
-    /// [`PreviewError`].
-    pub async fn draw(&self, request: PreviewRequest) -> Result<Preview, PreviewError> {
-        self.draw_with_late(request, None).await
-    }
-
     /// Whether this node has the model that `request` needs, if any.
     #[doc(hidden)]
     pub fn can_draw(&self, request: &PreviewRequest) -> bool {
         self.shared.people_model.is_some() || request.composition.first_cutout().is_none()
     }
 
-    /// The same as [`Self::draw`]. With `late`, the request's composition is its stand-in.
+    /// Draws what is asked for, after those whose sources were there before. With `late`, the request's composition is
+    /// its stand-in.
     ///
     /// # Errors
     /// [`PreviewError`].
     #[doc(hidden)]
-    pub async fn draw_with_late(
+    pub async fn draw(
         &self,
         request: PreviewRequest,
         late: Option<LateRequest>,
     ) -> Result<Preview, PreviewError> {
-        let fetched = self.fetch_with_late(request, late).await?;
+        let fetched = self.fetch(request, late).await?;
         self.draw_fetched(fetched).await
     }
 
     /// Brings the sources of `request` here.
-    ///
-    /// # Errors
-    /// [`PreviewError`].
-    pub async fn fetch(&self, request: PreviewRequest) -> Result<FetchedPreview, PreviewError> {
-        self.fetch_with_late(request, None).await
-    }
-
-    async fn fetch_with_late(
+    async fn fetch(
         &self,
         request: PreviewRequest,
         late: Option<LateRequest>,
@@ -203,10 +183,7 @@ impl Previews {
     }
 
     /// Draws a preview once it is its turn.
-    ///
-    /// # Errors
-    /// [`PreviewError`].
-    pub async fn draw_fetched(&self, fetched: FetchedPreview) -> Result<Preview, PreviewError> {
+    async fn draw_fetched(&self, fetched: FetchedPreview) -> Result<Preview, PreviewError> {
         let FetchedPreview {
             mut order,
             late,

@@ -23,7 +23,7 @@ fn a_job_waits_for_the_node_that_has_its_font() {
         bench
             .core
             .inventories
-            .read_fonts_with(Box::new(|_| std::future::pending().boxed()));
+            .read_needs_with(Box::new(|_| std::future::pending().boxed()));
         bench.apply(Command::SubmitJob(submission(JOB)));
         bench.send(&poll(1, 1, &[]));
         bench.send(&poll(2, 0, &[]));
