@@ -25,7 +25,7 @@ use super::pace::Pace;
 use super::partial::{Partial, is_whole};
 use super::progress::Meter;
 use super::validators::Known;
-use super::{FetchLimits, ahead, pauses, retry_after};
+use super::{FetchLimits, ahead, retry_after};
 use crate::{Marks, Purpose};
 
 /// A try that brings this much is not held against the server: a long download over a line
@@ -113,8 +113,11 @@ impl Download<'_> {
                 Err(error) => error,
             };
             tries_left -= 1;
-            let asked = partial.retry_after.take();
-            was_unavailable = matches!(error, FetchError::Unavailable(_));
+            let asked = match error {
+                FetchError::Unavailable { retry_after, .. } => retry_after,
+                _ => None,
+            };
+            was_unavailable = matches!(error, FetchError::Unavailable { .. });
             let is_slow = error.is_slowness();
             // Slow tries bring something too: only what came faster than that speaks for them.
             let brought = partial.length().saturating_sub(before);
@@ -130,7 +133,6 @@ impl Download<'_> {
             let is_hopeless = is_slow && (was_slow || partial.resumable() < WORTHWHILE);
             let is_deferred = asked.is_some_and(|asked| asked > LONGEST_SLEEP);
             if tries_left == 0 || !error.is_worth_retrying() || is_hopeless || is_deferred {
-                pauses::note(&error, asked);
                 return Err(error);
             }
             was_slow |= is_slow;
@@ -277,8 +279,10 @@ impl Download<'_> {
             200..=205 | 207..=299 => partial.restart().await?,
             404 | 410 => return Err(FetchError::NotFound(status.as_u16())),
             408 | 425 | 429 | 500..=599 => {
-                partial.retry_after = retry_after(response.headers());
-                return Err(FetchError::Unavailable(status.as_u16()));
+                return Err(FetchError::Unavailable {
+                    status: status.as_u16(),
+                    retry_after: retry_after(response.headers()),
+                });
             }
             _ => return Err(FetchError::Refused(status.as_u16())),
         }

@@ -19,8 +19,29 @@ pub enum FetchError {
     #[error("the server returned HTTP {0}")]
     Refused(u16),
     /// The server failed in a way that may pass.
-    #[error("the server returned HTTP {0}")]
-    Unavailable(u16),
+    #[error("the server returned HTTP {status}")]
+    Unavailable {
+        /// The response's status.
+        status: u16,
+        /// Its `Retry-After`.
+        retry_after: Option<Duration>,
+    },
+    /// No request was sent, because the origin is paused.
+    #[error("the server returned HTTP {status}")]
+    Paused {
+        /// The status that paused it.
+        status: u16,
+        /// The rest of the pause.
+        remaining: Duration,
+    },
+    /// A file that an HLS playlist names failed in a way that may pass.
+    #[error("the HLS playlist lacks {subject}: {cause}")]
+    PlaylistPart {
+        /// Which file, such as `its key`.
+        subject: String,
+        /// The error of its download.
+        cause: Box<Self>,
+    },
     /// No connection, or it broke off.
     #[error("{0}")]
     Connection(String),
@@ -104,7 +125,9 @@ impl FetchError {
             Self::TooLarge(_) => "source_too_large",
             Self::StorageFull | Self::StoreOutage(_) | Self::Storage(_) => "storage_unavailable",
             Self::Refused(_)
-            | Self::Unavailable(_)
+            | Self::Unavailable { .. }
+            | Self::Paused { .. }
+            | Self::PlaylistPart { .. }
             | Self::Connection(_)
             | Self::Idle(_)
             | Self::TooSlow { .. }
@@ -134,7 +157,9 @@ impl FetchError {
             | Self::TooLargeForKind(_)
             // So much time is not given again.
             | Self::TooLong(_) => true,
-            Self::Unavailable(_)
+            Self::Unavailable { .. }
+            | Self::Paused { .. }
+            | Self::PlaylistPart { .. }
             | Self::Connection(_)
             | Self::Idle(_)
             | Self::TooSlow { .. }
@@ -149,7 +174,11 @@ impl FetchError {
     pub(super) fn is_worth_retrying(&self) -> bool {
         let breaks = matches!(
             self,
-            Self::Unavailable(_) | Self::Connection(_) | Self::Truncated { .. }
+            Self::Unavailable { .. }
+                | Self::Paused { .. }
+                | Self::PlaylistPart { .. }
+                | Self::Connection(_)
+                | Self::Truncated { .. }
         );
         breaks || self.is_slowness()
     }

@@ -26,8 +26,6 @@ pub(super) struct Partial {
     pub(super) url: Option<Url>,
     /// Whether they are a requested range, which is not resumed.
     pub(super) is_range: bool,
-    /// The `Retry-After` of a response that has just refused the download.
-    pub(super) retry_after: Option<std::time::Duration>,
 }
 
 /// How a server identifies the version of a file it sends.
@@ -50,7 +48,6 @@ impl Partial {
             size_limit: None,
             url: None,
             is_range: false,
-            retry_after: None,
         })
     }
 

@@ -4,7 +4,6 @@
 //! `Retry-After` pauses an origin immediately. Without it, one URL may just be broken: the pause starts when a second one
 //! is refused before any download succeeds.
 
-use std::cell::Cell;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -19,21 +18,6 @@ const MIN_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(15);
 /// An outage that no download has met for this long after its pause is over.
 const IDLE: Duration = Duration::from_secs(120);
-
-tokio::task_local! {
-    /// Why the last download of this future was given up. [`FetchError`] cannot hold a delay.
-    static REFUSAL: Cell<Option<Refusal>>;
-}
-
-#[derive(Debug, Clone, Copy)]
-enum Refusal {
-    Response {
-        status: u16,
-        retry_after: Option<Duration>,
-    },
-    /// No request was sent, because the origin is paused for this long.
-    Paused(Duration),
-}
 
 /// A failed download.
 #[derive(Debug)]
@@ -71,34 +55,32 @@ impl Outage {
     }
 }
 
-/// Records why a download has been given up.
-pub(super) fn note(error: &FetchError, retry_after: Option<Duration>) {
-    let refusal = match *error {
-        // A 500 is how many servers reject one URL for good.
-        FetchError::Unavailable(status)
-            if retry_after.is_some() || matches!(status, 429 | 502..=504) =>
-        {
-            Some(Refusal::Response {
-                status,
-                retry_after,
-            })
-        }
-        _ => None,
-    };
-    let _ = REFUSAL.try_with(|last| last.set(refusal));
-}
-
 impl Pauses {
     /// Fails while the origin of `url` is paused for `workspace`.
     pub(super) fn check(&self, workspace: &str, url: &Url) -> Result<(), FetchError> {
         let now = Instant::now();
         match self.lock().get(&(workspace.to_owned(), url.origin())) {
-            Some(outage) if outage.until() > now => {
-                let refusal = Refusal::Paused(outage.until() - now);
-                let _ = REFUSAL.try_with(|last| last.set(Some(refusal)));
-                Err(FetchError::Unavailable(outage.status))
-            }
+            Some(outage) if outage.until() > now => Err(FetchError::Paused {
+                status: outage.status,
+                remaining: outage.until() - now,
+            }),
             _ => Ok(()),
+        }
+    }
+
+    /// Returns the delay before the next request for `url`, if `error` shows that its origin is overloaded or down.
+    fn failed(&self, workspace: &str, url: &Url, error: &FetchError) -> Option<Duration> {
+        match error {
+            FetchError::Paused { remaining, .. } => Some(*remaining),
+            FetchError::PlaylistPart { cause, .. } => self.failed(workspace, url, cause),
+            // A 500 is how many servers reject one URL for good.
+            FetchError::Unavailable {
+                status,
+                retry_after,
+            } if retry_after.is_some() || matches!(*status, 429 | 502..=504) => {
+                Some(self.refused(workspace, url, *status, *retry_after))
+            }
+            _ => None,
         }
     }
 
@@ -168,8 +150,7 @@ impl Fetcher {
         url: &str,
         download: impl Future<Output = Result<T, FetchError>>,
     ) -> Result<T, Unfetched> {
-        let observed = async { (download.await, REFUSAL.with(Cell::get)) };
-        let (result, refusal) = REFUSAL.scope(Cell::new(None), observed).await;
+        let result = download.await;
         let url = Url::parse(url).ok();
         let error = match result {
             Ok(fetched) => {
@@ -180,22 +161,7 @@ impl Fetcher {
             }
             Err(error) => error,
         };
-        // A playlist's import wraps the error of its segment.
-        let is_refusal = matches!(
-            error,
-            FetchError::Unavailable(_) | FetchError::Connection(_)
-        );
-        let retry_after =
-            refusal
-                .zip(url)
-                .filter(|_| is_refusal)
-                .map(|(refusal, url)| match refusal {
-                    Refusal::Paused(delay) => delay,
-                    Refusal::Response {
-                        status,
-                        retry_after,
-                    } => self.pauses.refused(workspace, &url, status, retry_after),
-                });
+        let retry_after = url.and_then(|url| self.pauses.failed(workspace, &url, &error));
         Err(Unfetched {
             error,
             retry_after: retry_after.map(|delay| delay.max(MIN_BACKOFF)),
@@ -223,7 +189,7 @@ mod tests {
         tokio::time::advance(delay - Duration::from_millis(1)).await;
         assert!(matches!(
             pauses.check("a", &url("2")),
-            Err(FetchError::Unavailable(429))
+            Err(FetchError::Paused { status: 429, .. })
         ));
         pauses.check("b", &url("1")).unwrap();
         pauses.check("a", &url("//photos.example:8443/1")).unwrap();

@@ -284,9 +284,10 @@ fn about(subject: &str, error: FetchError) -> FetchError {
         FetchError::NotFound(_) | FetchError::Refused(_) => {
             unsupported(format!("lacks {subject}: {error}"))
         }
-        _ if error.is_worth_retrying() => {
-            FetchError::Connection(format!("the HLS playlist lacks {subject}: {error}"))
-        }
+        _ if error.is_worth_retrying() => FetchError::PlaylistPart {
+            subject: subject.to_owned(),
+            cause: Box::new(error),
+        },
         _ => error,
     }
 }
