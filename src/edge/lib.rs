@@ -91,8 +91,8 @@ pub use destinations::DestinationAccess;
 pub use forgetting::forget_jobs;
 pub use ops::node_router;
 pub use ports::{
-    ActorBody, FormerSecretBody, MemberBody, NodeDetails, NodeHealth, NodeSight, ObservedProgress,
-    Observer, Previewer, RaftBody,
+    ActorBody, DifferingSetting, FormerSecretBody, MemberBody, NodeDetails, NodeHealth, NodeSight,
+    ObservedProgress, Observer, Previewer, RaftBody,
 };
 #[doc(hidden)]
 #[doc(hidden)]

@@ -190,6 +190,39 @@ pub struct RaftBody {
     pub learners: Vec<MemberBody>,
     /// Cluster secrets accepted in addition to the current one during a rotation.
     pub former_secrets: Vec<FormerSecretBody>,
+    /// Settings that differ between coordinators.
+    #[schema(required = false)]
+    pub differing_settings: Vec<DifferingSetting>,
+}
+
+/// A retention, quota or limit setting that differs between the reachable coordinators.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+pub struct DifferingSetting {
+    /// Name, such as `retention.artifacts`.
+    name: String,
+    /// The value of each coordinator that reports one.
+    #[schema(inline)]
+    values: Vec<SettingValue>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+struct SettingValue {
+    /// The coordinator's advertised address.
+    address: String,
+    /// Its value.
+    value: String,
+}
+
+impl DifferingSetting {
+    /// `values` has the setting's value by the coordinator's address.
+    pub(crate) fn new(name: String, values: BTreeMap<String, String>) -> Self {
+        let values = values.into_iter();
+        let values = values.map(|(address, value)| SettingValue { address, value });
+        Self {
+            name,
+            values: values.collect(),
+        }
+    }
 }
 
 /// A cluster secret accepted in addition to the current one.

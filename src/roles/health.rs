@@ -189,8 +189,9 @@ impl Probes {
             failure_tolerance: if has_quorum { spare } else { 0 },
             voters: status.voters.iter().map(describe).collect(),
             learners: status.learners.iter().map(describe).collect(),
-            // Filled in by the API, which has the keys.
+            // The API fills in both.
             former_secrets: Vec::new(),
+            differing_settings: Vec::new(),
         }
     }
 }

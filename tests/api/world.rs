@@ -584,6 +584,7 @@ impl Observer for Sights {
             voters: Vec::new(),
             learners: Vec::new(),
             former_secrets: Vec::new(),
+            differing_settings: Vec::new(),
         }
     }
 }

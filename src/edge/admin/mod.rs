@@ -3,7 +3,6 @@
 
 mod actors;
 mod frames;
-mod group_body;
 mod guard;
 mod jobs;
 mod keys;

@@ -7,12 +7,11 @@ use axum::extract::{Path, State};
 use cluster::coordinator::ChangeError;
 use cluster::model::NodeId;
 
-use super::group_body::GroupBody;
 use crate::context::Edge;
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::openapi::errors;
 use crate::params::Params;
-use crate::ports::{FormerSecretBody, RaftBody};
+use crate::ports::{DifferingSetting, FormerSecretBody, RaftBody};
 use crate::timestamp::rfc3339;
 use crate::uploads::UPLOAD_TTL;
 use crate::webhook::{SEALING_KEY_FILE, stored_secrets};
@@ -21,13 +20,13 @@ use crate::webhook::{SEALING_KEY_FILE, stored_secrets};
 #[utoipa::path(get, path = "/admin/v1/raft", tag = "admin",
     operation_id = "get_raft",
     responses(
-        (status = 200, body = GroupBody, description = "The group as this node sees it"),
+        (status = 200, body = RaftBody, description = "The group as this node sees it"),
         errors::BadQuery,
     ))]
 pub(crate) async fn raft(
     State(edge): State<Edge>,
     params: Params,
-) -> Result<Json<GroupBody>, ApiError> {
+) -> Result<Json<RaftBody>, ApiError> {
     params.only(&[])?;
     Ok(Json(group(&edge)))
 }
@@ -41,14 +40,14 @@ pub(crate) async fn raft(
     operation_id = "add_raft_member",
     params(("address" = String, Query, description = "The coordinator's `cluster.advertise`, as host:port")),
     responses(
-        (status = 200, body = GroupBody, description = "The updated Raft group"),
+        (status = 200, body = RaftBody, description = "The updated Raft group"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
         errors::BadQuery, errors::CommitFailed,
     ))]
 pub(crate) async fn add_member(
     State(edge): State<Edge>,
     params: Params,
-) -> Result<Json<GroupBody>, ApiError> {
+) -> Result<Json<RaftBody>, ApiError> {
     let params = params.only(&["address"])?;
     let address = params.text("address").filter(|address| is_address(address));
     let address = address.ok_or_else(|| {
@@ -69,7 +68,7 @@ pub(crate) async fn add_member(
     operation_id = "remove_raft_member",
     params(("id" = u64, Path, description = "Node ID")),
     responses(
-        (status = 200, body = GroupBody, description = "The updated Raft group"),
+        (status = 200, body = RaftBody, description = "The updated Raft group"),
         (status = 409, body = ErrorBody, description = "`invalid_state`: the membership change was rejected"),
         errors::BadQuery, errors::NotFound, errors::CommitFailed,
     ))]
@@ -77,7 +76,7 @@ pub(crate) async fn remove_member(
     State(edge): State<Edge>,
     Path(id): Path<String>,
     params: Params,
-) -> Result<Json<GroupBody>, ApiError> {
+) -> Result<Json<RaftBody>, ApiError> {
     params.only(&[])?;
     edge.catch_up().await?;
     let id = id.parse().map(NodeId).ok().filter(|id| {
@@ -92,13 +91,13 @@ pub(crate) async fn remove_member(
 }
 
 /// The group after a committed change. That has succeeded even if it leaves no leader for a while, as a leader's removal does.
-async fn changed_group(edge: &Edge) -> Json<GroupBody> {
+async fn changed_group(edge: &Edge) -> Json<RaftBody> {
     let _ = edge.catch_up().await;
     Json(group(edge))
 }
 
 /// The group as this process sees it, with what is known of former secrets and of the settings.
-fn group(edge: &Edge) -> GroupBody {
+fn group(edge: &Edge) -> RaftBody {
     let state = edge.state();
     let sealer = &edge.parts.sealer;
     let mut sealed = BTreeMap::<&str, usize>::new();
@@ -124,11 +123,13 @@ fn group(edge: &Edge) -> GroupBody {
         links_until: links_until.clone().filter(|_| id != SEALING_KEY_FILE),
     });
     let observer = &edge.parts.observer;
-    let raft = RaftBody {
+    let differing = observer.differing_settings().into_iter();
+    let differing = differing.map(|(name, values)| DifferingSetting::new(name, values));
+    RaftBody {
         former_secrets: former.collect(),
+        differing_settings: differing.collect(),
         ..observer.raft()
-    };
-    GroupBody::new(raft, observer.differing_settings())
+    }
 }
 
 fn is_address(text: &str) -> bool {
