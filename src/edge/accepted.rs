@@ -71,14 +71,7 @@ mod tests {
 
     fn accepted(composition: Value) -> AcceptedRequest {
         let outline = Outline::of(&composition).expect("a composition");
-        let request = RequestObject {
-            version: RequestObject::VERSION,
-            composition,
-            warnings: Vec::new(),
-            public_url: String::new(),
-            destination_prefix: String::new(),
-            is_transcription: false,
-        };
+        let request = RequestObject::new(composition);
         AcceptedRequest::new(request, outline)
     }
 

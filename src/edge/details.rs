@@ -326,16 +326,12 @@ mod tests {
     /// A request with a warning of so many bytes.
     fn request(bytes: usize) -> Arc<AcceptedRequest> {
         let request = RequestObject {
-            version: RequestObject::VERSION,
-            composition: serde_json::json!({}),
             warnings: vec![crate::composition::Warning::new(
                 "",
                 "clamped",
                 "x".repeat(bytes),
             )],
-            public_url: String::new(),
-            destination_prefix: String::new(),
-            is_transcription: false,
+            ..RequestObject::new(serde_json::json!({}))
         };
         let outline = crate::composition::Outline::of(&request.composition).expect("a composition");
         Arc::new(AcceptedRequest::new(request, outline))

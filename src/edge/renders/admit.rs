@@ -19,7 +19,7 @@ use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
 use crate::own_files::FileLink;
-use crate::plan::{OwnFiles, RequestObject, assets_used, has_remote_sources};
+use crate::plan::{OwnFile, RequestObject, assets_used, has_remote_sources};
 use crate::store::keys;
 use crate::telemetry::metrics::{self, Submission as Submitted};
 use crate::template::{Expanded, Missing, Template, Values};
@@ -58,9 +58,7 @@ pub(crate) struct Checked {
 impl Checked {
     /// Stores the `width` of a window's preview, to which the render node reduces a canvas that a source decides.
     pub(crate) fn with_preview_width(mut self, width: u32) -> Result<Self, ApiError> {
-        let request = RequestObject::from_bytes(&self.bytes)
-            .map_err(|error| ApiError::unexpected("parse a checked request", error))?;
-        self.bytes = request.to_bytes_with_preview_width(width);
+        self.bytes = amended(&self.bytes, |request| request.preview_width = Some(width))?;
         Ok(self)
     }
 
@@ -72,6 +70,14 @@ impl Checked {
             None => cost,
         }
     }
+}
+
+/// The bytes of a checked request after a `change`. It parses the request, so it must not run on an async thread.
+fn amended(bytes: &[u8], change: impl FnOnce(&mut RequestObject)) -> Result<Bytes, ApiError> {
+    let mut request = RequestObject::from_bytes(bytes)
+        .map_err(|error| ApiError::unexpected("parse a checked request", error))?;
+    change(&mut request);
+    Ok(request.to_bytes())
 }
 
 impl Edge {
@@ -134,15 +140,15 @@ impl Edge {
             ..
         } = validated;
         let prefix = self.destination_prefix(workspace, &composition);
-        let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json));
+        let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json))
+            .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?;
         let request = RequestObject {
-            version: RequestObject::VERSION,
-            composition: canonical
-                .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?,
             warnings: [expanded.warnings(), &warnings].concat(),
             public_url: base,
             is_transcription: task_type.is_some_and(|task_type| task_type != REMOVE_BACKGROUND),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,
+            accepts_image: task_type == Some(REMOVE_BACKGROUND),
+            ..RequestObject::new(canonical)
         };
         let outline = self.ready_assets(workspace).outline(&request.composition);
         Ok(Checked {
@@ -158,10 +164,7 @@ impl Edge {
             violations,
             file_links: composition.source_urls().iter().filter_map(|used| FileLink::parse(&used.url)).collect(),
             task_type,
-            bytes: match task_type {
-Some(REMOVE_BACKGROUND) => request.to_bytes_accepting_image(),
-_ => request.to_bytes(),
-},
+            bytes: request.to_bytes(),
             accepted: AcceptedRequest::new(request, outline.ok_or_else(ApiError::internal)?),
         })
     }
@@ -208,7 +211,7 @@ pub(crate) async fn admit(
         assets,
         violations,
         file_links,
-        bytes,
+        mut bytes,
         accepted,
         task_type,
     } = request;
@@ -237,7 +240,11 @@ pub(crate) async fn admit(
         edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;
     }
     edge.require_level_for_webhook(webhook_url.as_deref())?;
-    let bytes = own_files(edge, workspace, &file_links, origin)?.add_to(bytes);
+    let files = own_files(edge, workspace, &file_links, origin)?;
+    if !files.is_empty() {
+        let add_files = move || amended(&bytes, |request| request.own_files = files);
+        bytes = edge.pool.run(workspace, add_files).await??;
+    }
     let id = edge.fresh_job_id();
     let wanted = ComingRender {
         job: id,
@@ -301,17 +308,15 @@ fn own_files(
     workspace: &str,
     links: &[FileLink],
     origin: Option<Origin>,
-) -> Result<OwnFiles, ApiError> {
+) -> Result<BTreeMap<String, OwnFile>, ApiError> {
     let batch = origin.and_then(|origin| origin.batch);
     let submitted =
         batch.and_then(|(id, _)| Some(edge.state().library.batches.get(&id)?.created_at));
     let submitted = submitted.unwrap_or_else(|| edge.now());
-    let mut files = OwnFiles::default();
+    let mut files = BTreeMap::new();
     for link in links {
         let file = edge.own_file(workspace, link, submitted)?;
-        files
-            .by_url
-            .extend(file.map(|file| (link.url.clone(), file)));
+        files.extend(file.map(|file| (link.url.clone(), file)));
     }
     Ok(files)
 }

@@ -31,7 +31,7 @@ pub use content::{ContentDigest, ContentHasher};
 pub use excerpts::{Spans, excerpt, render_excerpt};
 pub use findings::Findings;
 #[doc(hidden)]
-pub use own_files::{OwnFile, OwnFiles};
+pub use own_files::OwnFile;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};

@@ -1,9 +1,6 @@
 //! Sources that are files of the workspace's earlier renders. The edge verifies their links when it accepts a request, and
 //! a node then copies them from the store instead of downloading them.
 
-use std::collections::BTreeMap;
-
-use bytes::Bytes;
 use framelane_types::ObjectRef;
 use serde::{Deserialize, Serialize};
 
@@ -35,32 +32,6 @@ impl OwnFile {
     }
 }
 
-/// The files of a render by URL: an optional key of its stored request.
-#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OwnFiles {
-    /// Links that are absent are downloaded.
-    #[serde(default, rename = "own_files")]
-    pub by_url: BTreeMap<String, OwnFile>,
-}
-
-impl OwnFiles {
-    /// The stored `request` with these files. It is not parsed, because it may be large.
-    pub fn add_to(&self, request: Bytes) -> Bytes {
-        match request.strip_suffix(b"}") {
-            Some(fields) if !self.by_url.is_empty() => {
-                let own = serde_json::json!(self).to_string();
-                [fields, b",", &own.as_bytes()[1..]].concat().into()
-            }
-            _ => request,
-        }
-    }
-
-    /// Those of a stored request.
-    pub fn of_request(request: &[u8]) -> Self {
-        serde_json::from_slice(request).unwrap_or_default()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -75,16 +46,11 @@ mod tests {
             r#"""}"#,
             &format!(r#""","own_files":{{"http://a/b":{FILE}}}}}"#),
         );
-        let files = OwnFiles::of_request(stored.as_bytes());
-        assert_eq!(files.add_to(plain.into()), stored);
-        assert_eq!(
-            RequestObject::from_bytes(stored.as_bytes())
-                .unwrap()
-                .to_bytes(),
-            plain
-        );
+        let request = RequestObject::from_bytes(stored.as_bytes()).unwrap();
+        assert_eq!(request.to_bytes(), stored);
+        assert!(request.clone().purged().own_files.is_empty());
 
-        let file = &files.by_url["http://a/b"];
+        let file = &request.own_files["http://a/b"];
         let import = format!(r#"own-file-1:["http://a/b",{FILE}]"#);
         assert_eq!(file.as_import("http://a/b"), import);
         assert_eq!(

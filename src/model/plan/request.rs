@@ -1,14 +1,13 @@
 //! The request object: what the edge stores of an accepted `POST /v1/renders` before any
 //! command names it, and what prepare and every later answer about the render read.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::OwnFile;
 use crate::composition::{Composition, LateRequest, Outline, Warning};
-
-/// Optional keys beside the fields of [`RequestObject`].
-const PREVIEW_WIDTH: &str = "preview_width";
-const ACCEPTS_IMAGE: &str = "accepts_image";
 
 /// An accepted request. Stored as JSON.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -28,6 +27,15 @@ pub struct RequestObject {
     /// The result is the transcript of the composition's captions, and the audio of its speech if it has any.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_transcription: bool,
+    /// The `width` of a window's preview, which gives a scale only once the canvas is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preview_width: Option<u32>,
+    /// The source of this task may be [an image](LateRequest::accept_image).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_image: bool,
+    /// The sources that are files of earlier renders, by URL. Links that are absent are downloaded.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub own_files: BTreeMap<String, OwnFile>,
 }
 
 /// Why stored bytes are not a request object.
@@ -46,6 +54,21 @@ impl RequestObject {
     pub const VERSION: u32 = 1;
     /// The format of a purged request, whose composition has only what an [`Outline`] needs. It cannot be rendered.
     pub const PURGED: u32 = 2;
+
+    /// A request for a plain render of `composition`, in the format this build writes.
+    pub fn new(composition: serde_json::Value) -> Self {
+        Self {
+            version: Self::VERSION,
+            composition,
+            warnings: Vec::new(),
+            public_url: String::new(),
+            destination_prefix: String::new(),
+            is_transcription: false,
+            preview_width: None,
+            accepts_image: false,
+            own_files: BTreeMap::new(),
+        }
+    }
 
     /// This request without its elements' content and its URLs. Its outline stays the same, but for `planned_seconds` and
     /// `provider_characters`.
@@ -78,6 +101,9 @@ impl RequestObject {
         }
         Self {
             version: Self::PURGED,
+            preview_width: None,
+            accepts_image: false,
+            own_files: BTreeMap::new(),
             ..self
         }
     }
@@ -98,31 +124,11 @@ impl RequestObject {
         Bytes::from(serde_json::to_vec(self).expect("strings and JSON values always serialise"))
     }
 
-    /// The same for the preview of a window, whose `width` gives a scale only once the canvas is known.
+    /// Applies `preview_width` and `accepts_image` to the validation of this request.
     #[doc(hidden)]
-    pub fn to_bytes_with_preview_width(&self, width: u32) -> Bytes {
-        self.to_bytes_with(PREVIEW_WIDTH, width.into())
-    }
-
-    /// The same for a task whose source may be [an image](LateRequest::accept_image).
-    #[doc(hidden)]
-    pub fn to_bytes_accepting_image(&self) -> Bytes {
-        self.to_bytes_with(ACCEPTS_IMAGE, true.into())
-    }
-
-    fn to_bytes_with(&self, key: &str, value: serde_json::Value) -> Bytes {
-        let mut stored = serde_json::json!(self);
-        stored[key] = value;
-        stored.to_string().into()
-    }
-
-    /// Applies the optional keys of a stored request to its validation.
-    #[doc(hidden)]
-    pub fn apply_options(bytes: &[u8], late: &mut LateRequest, stand_in: &mut Composition) {
-        let stored: serde_json::Value = serde_json::from_slice(bytes).unwrap_or_default();
-        let width = stored[PREVIEW_WIDTH].as_u64();
-        late.preview_width = width.and_then(|width| width.try_into().ok());
-        if stored[ACCEPTS_IMAGE] == true {
+    pub fn apply_options(&self, late: &mut LateRequest, stand_in: &mut Composition) {
+        late.preview_width = self.preview_width;
+        if self.accepts_image {
             late.accept_image(stand_in);
         }
     }
@@ -148,12 +154,8 @@ mod tests {
     #[test]
     fn what_was_written_is_read_and_other_versions_are_refused() {
         let mut object = RequestObject {
-            version: RequestObject::VERSION,
-            composition: serde_json::json!({"elements": []}),
-            warnings: Vec::new(),
             public_url: "http://127.0.0.1:8080".to_owned(),
-            destination_prefix: String::new(),
-            is_transcription: false,
+            ..RequestObject::new(serde_json::json!({"elements": []}))
         };
         let read = RequestObject::from_bytes(&object.to_bytes()).expect("its own bytes");
         assert_eq!(read, object);
@@ -179,12 +181,12 @@ mod tests {
         );
     }
 
-    fn with_options(stored: &str) -> (LateRequest, Composition) {
+    fn with_options(stored: &RequestObject) -> (LateRequest, Composition) {
         let task = Json::new(serde_json::json!({"source_url": "http://a.example/a"}));
         let request = Json::new(validate_remove_background(&task).unwrap());
         let validated = validate_request(&request, &Limits::default()).unwrap();
         let (mut late, mut stand_in) = (validated.late.unwrap(), validated.composition);
-        RequestObject::apply_options(stored.as_bytes(), &mut late, &mut stand_in);
+        stored.apply_options(&mut late, &mut stand_in);
         (late, stand_in)
     }
 
@@ -193,13 +195,14 @@ mod tests {
         const STORED: &str =
             r#"{"version":1,"composition":{},"warnings":[],"public_url":"","accepts_image":true}"#;
         let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
-        assert_eq!(request.to_bytes_accepting_image(), STORED);
-        let accepts = |stored| {
+        assert_eq!(request.to_bytes(), STORED);
+        let accepts = |stored: &RequestObject| {
             with_options(stored)
                 .1
                 .has_media_element("http://a.example/a")
         };
-        assert_eq!([accepts(STORED), accepts("{}")], [true, false]);
+        let plain = RequestObject::new(serde_json::json!({}));
+        assert_eq!([accepts(&request), accepts(&plain)], [true, false]);
     }
 
     #[test]
@@ -207,8 +210,8 @@ mod tests {
         const STORED: &str = r#"{"version":1,"composition":{"format_source":"secret"},"warnings":[],"public_url":"","preview_width":480}"#;
         const PURGED: &str = r#"{"version":2,"composition":{"format_source":"purged","elements":[]},"warnings":[],"public_url":""}"#;
         let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
-        assert_eq!(with_options(STORED).0.preview_width, Some(480));
-        assert_eq!(request.to_bytes_with_preview_width(480), STORED);
+        assert_eq!(with_options(&request).0.preview_width, Some(480));
+        assert_eq!(request.to_bytes(), STORED);
         assert_eq!(request.purged().to_bytes(), PURGED);
     }
 }

@@ -1,12 +1,13 @@
 //! A render's stored request, as its tasks read it.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use cluster::model::{Failure, ObjectRef};
 
 use crate::composition::{Composition, Json, LateRequest, Limits, validate_request};
 use crate::failure;
-use crate::plan::RequestObject;
+use crate::plan::{OwnFile, RequestObject};
 use crate::store::ObjectStore;
 use crate::timeline::Timeline;
 
@@ -17,6 +18,7 @@ pub(super) struct Request {
     pub(super) late: Option<LateRequest>,
     pub(super) is_transcription: bool,
     pub(super) has_default_size: bool,
+    own_files: BTreeMap<String, OwnFile>,
 }
 
 impl Request {
@@ -42,13 +44,14 @@ impl Request {
             failure::passing("engine_error", message, path)
         })?;
         if let Some(late) = &mut validated.late {
-            RequestObject::apply_options(&bytes, late, &mut validated.composition);
+            request.apply_options(late, &mut validated.composition);
         }
         Ok(Self {
             composition: validated.composition,
             late: validated.late,
             is_transcription: request.is_transcription,
             has_default_size: Timeline::has_default_size(json.value()),
+            own_files: request.own_files,
         })
     }
 
@@ -59,6 +62,15 @@ impl Request {
             None => Cow::Borrowed(&self.composition),
         }
     }
+
+    /// The composition of [`Self::for_range_reads`], and its sources that are files of earlier renders, by URL.
+    pub(super) fn into_sources(self) -> (Composition, BTreeMap<String, OwnFile>) {
+        let composition = match self.late {
+            Some(late) => late.for_range_reads(self.composition),
+            None => self.composition,
+        };
+        (composition, self.own_files)
+    }
 }
 
 /// The composition of a stored request. With late values, it only tells what the render may read.
@@ -66,9 +78,6 @@ pub async fn composition(
     store: &dyn ObjectStore,
     request: &ObjectRef,
 ) -> Result<Composition, Failure> {
-    let request = Request::read(store, request).await?;
-    Ok(match request.late {
-        Some(late) => late.for_range_reads(request.composition),
-        None => request.composition,
-    })
+    let (composition, _) = Request::read(store, request).await?.into_sources();
+    Ok(composition)
 }

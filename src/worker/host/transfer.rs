@@ -16,10 +16,11 @@ use serde::{Deserialize, Serialize};
 
 use super::auxiliary::Driver;
 use super::excerpts::{Excerpt, WantedSpans};
-use super::{Shared, deliver, goes_on, ingest, request};
+use super::request::Request;
+use super::{Shared, deliver, goes_on, ingest};
 use crate::composition::{SourceKind, SourceUse};
 use crate::failure::FetchFailure;
-use crate::plan::{self, OwnFile, OwnFiles, Spans};
+use crate::plan::{self, OwnFile, Spans};
 use crate::store::fetch::Wanted;
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 use crate::{failure, order};
@@ -110,12 +111,13 @@ async fn fetch(
     progress: &Arc<AtomicU64>,
 ) -> Result<(), Failure> {
     let job = assignment.granted.task.job;
-    let composition = request::composition(&*shared.store, &assignment.request).await?;
+    let (composition, own_files) = Request::read(&*shared.store, &assignment.request)
+        .await?
+        .into_sources();
     let mut uses = composition.source_urls();
     uses.retain(SourceUse::is_remote);
     let composition = &composition;
-    let request = shared.store.get(&assignment.request.key).await;
-    let own_files = &OwnFiles::of_request(&request.map_err(|error| failure::of_store(&error))?);
+    let own_files = &own_files;
     let earlier = &fetched_so_far(shared, assignment).await;
     let mut downloads = futures::stream::iter(uses)
         .map(|used| async move {
@@ -125,7 +127,7 @@ async fn fetch(
             {
                 return Ok((used.url, fetched.clone()));
             }
-            let fetched = if let Some(file) = own_files.by_url.get(&used.url) {
+            let fetched = if let Some(file) = own_files.get(&used.url) {
                 let limit = size_limit(used.kind);
                 Fetched::Whole(copy_own(shared, None, file, limit, &used.path, progress).await?)
             } else {

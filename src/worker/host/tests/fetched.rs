@@ -55,17 +55,10 @@ fn assignment(request: &ObjectRef, kind: TaskKind, fetched: Option<Epoch>) -> As
 }
 
 async fn request(world: &World, url: &str) -> ObjectRef {
-    let request = RequestObject {
-        version: RequestObject::VERSION,
-        composition: json!({
-            "width": 64, "height": 64, "duration": 1,
-            "elements": [{"type": "image", "id": "a", "source_url": url, "duration": 1}],
-        }),
-        warnings: Vec::new(),
-        public_url: String::new(),
-        destination_prefix: String::new(),
-        is_transcription: false,
-    };
+    let request = RequestObject::new(json!({
+        "width": 64, "height": 64, "duration": 1,
+        "elements": [{"type": "image", "id": "a", "source_url": url, "duration": 1}],
+    }));
     world.put(keys::composition(JOB), &request.to_bytes()).await
 }
 

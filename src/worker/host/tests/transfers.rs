@@ -319,14 +319,8 @@ async fn delivered(bucket: Arc<FakeBucket>, name: &str) -> Result<(), Failure> {
         thumbnail: None,
         join_millis: 1,
     };
-    let request = RequestObject {
-        version: RequestObject::VERSION,
-        composition: json!({"destination": {"s3": {"bucket": name, "key": "a/film.mp4"}}}),
-        warnings: Vec::new(),
-        public_url: String::new(),
-        destination_prefix: String::new(),
-        is_transcription: false,
-    };
+    let request =
+        RequestObject::new(json!({"destination": {"s3": {"bucket": name, "key": "a/film.mp4"}}}));
     let request = world
         .put(keys::composition(render), &request.to_bytes())
         .await;
