@@ -18,6 +18,31 @@ use crate::media::chunks::Encode;
 use crate::plan::{CutSettings, Placeholder, Probe, Spans};
 use crate::render::path::PathCounts;
 
+/// What a node sends to its worker: an order, with what applies to any kind of them.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Envelope {
+    /// The work.
+    pub order: Order,
+    /// With these values, the order's composition is a stand-in.
+    pub late: Option<LateRequest>,
+    /// The workspace of an order that draws frames. Decoded images are reused only within a workspace.
+    pub workspace: Option<String>,
+    /// The order's sources are incomplete. A failure that they may have caused asks for the whole ones.
+    pub has_partial_sources: bool,
+}
+
+impl Envelope {
+    /// An order with whole sources, and without late values or a workspace.
+    pub fn new(order: Order) -> Self {
+        Self {
+            order,
+            late: None,
+            workspace: None,
+            has_partial_sources: false,
+        }
+    }
+}
+
 /// One run's work. Every path is of a file on this machine.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Order {
@@ -45,9 +70,6 @@ pub enum Order {
     /// One step of audio in chunks.
     #[doc(hidden)]
     AudioStep(AudioOrder, AudioStep),
-    /// An order whose sources are incomplete. A failure that they may have caused asks for the whole ones.
-    #[doc(hidden)]
-    Partial(Box<Self>),
     /// Find the faces and cuts in a section of a source.
     #[doc(hidden)]
     Faces {
@@ -55,9 +77,6 @@ pub enum Order {
         section: Section,
         out: PathBuf,
     },
-    /// An order that draws frames, with its workspace. Decoded images are reused only within a workspace.
-    #[doc(hidden)]
-    InWorkspace(String, Box<Self>),
 }
 
 /// [`Order::AudioStep`].
@@ -323,7 +342,7 @@ pub enum Made {
     },
 }
 
-/// Bytes of an order or an output's description.
+/// Bytes of an [`Envelope`] or an output's description.
 ///
 /// # Errors
 /// When a path is not valid UTF-8.
@@ -339,7 +358,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, serde_json::Error>
     serde_json::from_slice(bytes)
 }
 
-/// Bytes of an order or a preview request. With `late`, its composition is a stand-in, and the bytes are a pair, which
+/// Bytes of a preview request. With `late`, its composition is a stand-in, and the bytes are a pair, which
 /// an older node rejects instead of drawing that.
 ///
 /// # Errors

@@ -13,7 +13,7 @@ use cluster::model::{Digest, Failure, FrameRate, ObjectKey, ObjectRef};
 use serde_json::json;
 
 use super::child::Run;
-use super::order::{self, FetchedSource, Made, Order, PrepareOrder, SegmentsOrder};
+use super::order::{self, Envelope, FetchedSource, Made, Order, PrepareOrder, SegmentsOrder};
 use super::settings::WorkerSettings;
 use super::tools::Tools;
 use crate::composition::{Composition, Json, Limits, validate};
@@ -45,7 +45,18 @@ impl Bench {
     }
 
     fn work(&mut self, order: &Order) -> Result<Vec<Made>, Failure> {
-        let bytes = order::encode(order).unwrap();
+        self.send(&Envelope::new(order.clone()))
+    }
+
+    fn work_in(&mut self, workspace: &str, order: Order) -> Result<Vec<Made>, Failure> {
+        self.send(&Envelope {
+            workspace: Some(workspace.to_owned()),
+            ..Envelope::new(order)
+        })
+    }
+
+    fn send(&mut self, envelope: &Envelope) -> Result<Vec<Made>, Failure> {
+        let bytes = order::encode(envelope).unwrap();
         self.tools.carry_out(&bytes, &self.run)?;
         let messages = std::mem::take(&mut *self.messages.lock().unwrap());
         Ok(messages
@@ -213,9 +224,7 @@ fn a_decoded_image_serves_later_runs_of_its_workspace_until_it_expires() {
             segments: vec![0],
             out: bench.path().to_owned(),
         });
-        bench
-            .work(&Order::InWorkspace(workspace.to_owned(), Box::new(order)))
-            .is_ok()
+        bench.work_in(workspace, order).is_ok()
     };
     // Without the file, only a cached image renders.
     let cache_and_remove = |bench: &mut Bench| {
@@ -262,9 +271,7 @@ fn a_decoder_serves_later_previews_of_its_workspace_until_it_expires() {
         let order = json!({"composition": composition, "sources": [source], "max_duration": MediaTime::new(60, 1),
             "max_render_pixels": u64::MAX, "at": [MediaTime::new(tenths, 10)], "as_jpeg": true, "out": bench.path()});
         let order = Order::Preview(serde_json::from_value(order).unwrap());
-        bench
-            .work(&Order::InWorkspace(workspace.to_owned(), Box::new(order)))
-            .is_ok()
+        bench.work_in(workspace, order).is_ok()
     };
     // Without the file, only an open decoder gives frames.
     let cache_and_remove = |bench: &mut Bench| {

@@ -17,7 +17,7 @@ use sha2::{Digest as _, Sha256};
 use super::caches::WorkspaceCaches;
 use super::child::Run;
 use super::memory::Budget;
-use super::order::{self, Order};
+use super::order::{self, Envelope, Order};
 use super::people::Segmenter;
 use super::settings::WorkerSettings;
 use super::{audio, faces, failure, finish, ingest, prepare, preview, segment};
@@ -48,7 +48,7 @@ pub(super) struct Tools {
     pub(super) still_faces: BTreeMap<Digest, Analysis>,
     /// The images of recent proofs that decoded without damage.
     pub(super) intact_images: BTreeSet<Digest>,
-    /// The current order is an [`Order::Partial`].
+    /// [`Envelope::has_partial_sources`] of the current order.
     pub(super) has_partial_sources: bool,
 }
 
@@ -97,14 +97,52 @@ impl Tools {
     /// # Errors
     /// The failure to report for the current output of `run`.
     pub(super) fn carry_out(&mut self, order: &[u8], run: &Run) -> Result<(), Failure> {
-        let (order, late) = order::decode_with_late(order).map_err(|error| {
+        let Envelope {
+            order,
+            late,
+            workspace,
+            has_partial_sources,
+        } = order::decode(order).map_err(|error| {
             failure::engine(format!("failed to parse the worker request: {error}"))
         })?;
-        if !matches!(order, Order::InWorkspace(..)) {
+        if workspace.is_none() || has_partial_sources {
             // Their open files may belong to another workspace than this order's.
             self.caches.decoders.clear();
         }
-        self.dispatch(order, late.as_ref(), run)
+        self.has_partial_sources = has_partial_sources;
+        let result = match workspace {
+            Some(workspace) => self.dispatch_in(workspace, order, late.as_ref(), run),
+            None => self.dispatch(order, late.as_ref(), run),
+        };
+        self.has_partial_sources = false;
+        if has_partial_sources && result.is_err() {
+            // It may have cached a damaged frame, which the retry decodes from the whole file.
+            self.drop_compositor();
+            self.caches.clear();
+            return result.map_err(failure::of_partial_sources);
+        }
+        result
+    }
+
+    /// Carries out an order with the caches of `workspace`.
+    fn dispatch_in(
+        &mut self,
+        workspace: String,
+        order: Order,
+        late: Option<&LateRequest>,
+        run: &Run,
+    ) -> Result<(), Failure> {
+        self.caches.switch_to(workspace);
+        let result = self.dispatch(order, late, run);
+        if result.is_err() {
+            // A font may have been unreadable.
+            self.caches.layouts.expire(Duration::ZERO);
+        }
+        // Its caches know neither workspaces nor an expiry.
+        if let Some(compositor) = &mut self.compositor {
+            compositor.clear_caches();
+        }
+        result
     }
 
     fn dispatch(
@@ -114,30 +152,6 @@ impl Tools {
         run: &Run,
     ) -> Result<(), Failure> {
         match order {
-            Order::Partial(order) => {
-                self.has_partial_sources = true;
-                let result = self.dispatch(*order, late, run);
-                self.has_partial_sources = false;
-                if result.is_err() {
-                    // It may have cached a damaged frame, which the retry decodes from the whole file.
-                    self.drop_compositor();
-                    self.caches.clear();
-                }
-                result.map_err(failure::of_partial_sources)
-            }
-            Order::InWorkspace(workspace, order) => {
-                self.caches.switch_to(workspace);
-                let result = self.dispatch(*order, late, run);
-                if result.is_err() {
-                    // A font may have been unreadable.
-                    self.caches.layouts.expire(Duration::ZERO);
-                }
-                // Its caches know neither workspaces nor an expiry.
-                if let Some(compositor) = &mut self.compositor {
-                    compositor.clear_caches();
-                }
-                result
-            }
             Order::Prepare(order) => prepare::prepare(self, order, late, run),
             Order::Segments(order) => segment::segments(self, &order, run),
             Order::Audio(order) => audio::audio(self, &order, run),

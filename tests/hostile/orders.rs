@@ -7,7 +7,7 @@ use std::os::fd::{BorrowedFd, RawFd};
 
 use actors::protocol::{FromWorker, write_message};
 use cluster::model::{FrameRate, PlanFacts};
-use framelane::worker::order::{self, Made, Order};
+use framelane::worker::order::{self, Envelope, Made, Order};
 
 use crate::attempts;
 
@@ -17,7 +17,11 @@ const MARK: &[u8] = b"EVIL ";
 /// Carries out the attacks of the order's sources, then lets the order be carried out. What was
 /// possible though it must not be ends the run as another failure than that of a bad source.
 pub(crate) fn obey(order: &[u8]) {
-    let Ok(Order::Prepare(order)) = order::decode(order) else {
+    let Ok(Envelope {
+        order: Order::Prepare(order),
+        ..
+    }) = order::decode(order)
+    else {
         return;
     };
     for source in &order.sources {

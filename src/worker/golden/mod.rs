@@ -26,7 +26,7 @@ use tempfile::TempDir;
 use super::child::Run;
 use super::failure;
 use super::order::{
-    self, AudioOrder, FetchedSource, JoinOrder, Made, Order, PrepareOrder, SegmentsOrder,
+    self, AudioOrder, Envelope, FetchedSource, JoinOrder, Made, Order, PrepareOrder, SegmentsOrder,
 };
 use super::settings::WorkerSettings;
 use super::tools::Tools;
@@ -159,7 +159,7 @@ impl Golden<'_> {
     /// Carries one order out and gives the files that it made.
     fn carry_out(&mut self, order: &Order) -> Result<Vec<PathBuf>, Failure> {
         let unreadable = |error: serde_json::Error| failure::engine(error.to_string());
-        let bytes = order::encode(order).map_err(unreadable)?;
+        let bytes = order::encode(&Envelope::new(order.clone())).map_err(unreadable)?;
         let run = Run::collecting(Arc::clone(&self.messages));
         self.tools.carry_out(&bytes, &run)?;
         let mut messages = self.messages.lock().unwrap_or_else(PoisonError::into_inner);

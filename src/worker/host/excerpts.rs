@@ -16,7 +16,7 @@ use super::previews::PreviewWorker;
 use super::stage::Unfinished;
 use super::turns::Contention;
 use super::{Shared, previews};
-use crate::order::{self, Made, Order};
+use crate::order::{self, Envelope, Made, Order};
 use crate::plan::Spans;
 use crate::store::blocks::BlockIndex;
 use crate::store::digest;
@@ -34,25 +34,11 @@ const RETRY_AFTER: Duration = Duration::from_secs(60);
 
 /// Who needs an excerpt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Reader {
+pub(super) enum Reader {
     Render,
-    /// It needs the preview worker in any case, so reading the whole source would not shorten its wait.
+    /// Its range lookups wait without a timeout: it needs the preview worker in any case, so reading the whole source
+    /// would not shorten its wait.
     Preview,
-}
-
-tokio::task_local! {
-    static READER: Reader;
-}
-
-impl Reader {
-    fn current() -> Self {
-        READER.try_with(|reader| *reader).unwrap_or(Self::Render)
-    }
-}
-
-/// Runs `read`, whose range lookups then wait for the preview worker without a timeout.
-pub(super) fn for_preview<F: Future>(read: F) -> impl Future<Output = F::Output> {
-    READER.scope(Reader::Preview, Box::pin(read))
 }
 
 /// What an excerpt holds.
@@ -82,21 +68,25 @@ impl Excerpt {
 }
 
 /// Spans of one source. The preview worker finds their byte ranges.
-pub(super) struct WantedSpans<'a>(pub(super) &'a Shared, pub(super) Excerpt);
+pub(super) struct WantedSpans<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) excerpt: Excerpt,
+    pub(super) reader: Reader,
+}
 
 impl Wanted for WantedSpans<'_> {
     fn digest(&self) -> Digest {
-        digest(format!("{:?}", self.1.spans).as_bytes())
+        digest(format!("{:?}", self.excerpt.spans).as_bytes())
     }
 
     fn needs_check(&self) -> bool {
-        self.1.is_checked
+        self.excerpt.is_checked
     }
 
     fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>> {
         async move {
-            let single = self.0.single.get()?.upgrade()?;
-            if Reader::current() == Reader::Preview {
+            let single = self.shared.single.get()?.upgrade()?;
+            if self.reader == Reader::Preview {
                 let (_turn, contention) = single.turns.worker().await;
                 return self.look_up(&single, contention, excerpt).await;
             }
@@ -126,14 +116,11 @@ impl WantedSpans<'_> {
         contention: Contention,
         excerpt: &Path,
     ) -> Option<Vec<Range<u64>>> {
-        let dirs = self.0.scratch.fresh(single.slot, "ranges").ok()?;
+        let dirs = self.shared.scratch.fresh(single.slot, "ranges").ok()?;
         let (file, _removed) = (dirs.input.join("excerpt"), Unfinished(Some(dirs)));
         std::fs::hard_link(excerpt, &file).ok()?;
-        let order = order::encode(&Order::Ranges {
-            file,
-            spans: self.1.spans.clone(),
-        })
-        .ok()?;
+        let spans = self.excerpt.spans.clone();
+        let order = order::encode(&Envelope::new(Order::Ranges { file, spans })).ok()?;
         let outputs = single
             .worker
             .carry_out(order, contention, previews::LIMIT)
@@ -188,16 +175,25 @@ pub(super) async fn cached(
     shared: &Shared,
     object: &ObjectRef,
     wanted: &Excerpt,
+    reader: Reader,
     progress: &AtomicU64,
 ) -> Option<Pinned> {
     if let Some(file) = find(shared, object, wanted) {
         return shared.fetcher.cache()?.get(&shared.store, &file).await.ok();
     }
-    let base = Box::pin(make(shared, object, &Excerpt::BASE, None, progress)).await?;
+    let base = Box::pin(make(shared, object, &Excerpt::BASE, None, reader, progress)).await?;
     if wanted.spans.is_empty() {
         return Some(base);
     }
-    Box::pin(make(shared, object, wanted, Some(&base.path()), progress)).await
+    Box::pin(make(
+        shared,
+        object,
+        wanted,
+        Some(&base.path()),
+        reader,
+        progress,
+    ))
+    .await
 }
 
 /// Concurrent callers share the reads.
@@ -206,6 +202,7 @@ async fn make(
     object: &ObjectRef,
     wanted: &Excerpt,
     base: Option<&Path>,
+    reader: Reader,
     progress: &AtomicU64,
 ) -> Option<Pinned> {
     let Excerpts { made, indexes } = &shared.excerpts;
@@ -216,7 +213,7 @@ async fn make(
     let key = Key {
         source: object.sha256,
         excerpt: wanted.clone(),
-        reader: Reader::current(),
+        reader,
     };
     made.remove_if(&key, |excerpt| match excerpt {
         Ok(excerpt) => !cache.has(excerpt),
@@ -237,7 +234,11 @@ async fn make(
         .await
         .ok()?;
     let scratch = shared.scratch.own("excerpt").ok()?;
-    let wanted = WantedSpans(shared, wanted.clone());
+    let wanted = WantedSpans {
+        shared,
+        excerpt: wanted.clone(),
+        reader,
+    };
     let read =
         shared
             .fetcher

@@ -16,6 +16,7 @@ use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use tokio::io::{AsyncWriteExt as _, BufWriter};
 
+use super::excerpts::Reader;
 use super::needs::Needs;
 use super::{Shared, goes_on, sources};
 use crate::failure;
@@ -36,6 +37,7 @@ pub(super) struct Files<'a> {
     /// How many there are, to name the next.
     given: AtomicUsize,
     pub(super) needs: Needs,
+    pub(super) reader: Reader,
     /// Some source was left out, or given as an excerpt.
     pub(super) is_partial: AtomicBool,
 }
@@ -49,6 +51,7 @@ impl<'a> Files<'a> {
             progress,
             given: AtomicUsize::new(0),
             needs: Needs::default(),
+            reader: Reader::Render,
             is_partial: AtomicBool::new(false),
         }
     }
@@ -61,6 +64,7 @@ impl<'a> Files<'a> {
         let (file, pinned) = sources::local_file(
             self.shared,
             (object, self.needs.excerpt(object)),
+            self.reader,
             &self.dirs.own,
             self.progress,
         )

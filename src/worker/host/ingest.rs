@@ -11,6 +11,7 @@ use cluster::model::{Arrival, Asset, AssetKind, Digest, Failure, Ingested, Objec
 use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
+use super::excerpts::Reader;
 use super::{Shared, goes_on, sources, transfer};
 use crate::composition::{ContentType, Named as _, Warning, WarningCode};
 use crate::failure::{self, FetchFailure};
@@ -137,7 +138,8 @@ async fn copied(
         failure.path.take_if(|path| path != Failure::STORE);
         failure
     })?;
-    let local = sources::local_file(shared, (&object, None), scratch, progress).await;
+    let local =
+        sources::local_file(shared, (&object, None), Reader::Render, scratch, progress).await;
     let (local, _pinned) = local.map_err(|error| failure::of_store(&error))?;
     Ok(Taken {
         content_type: sniffed(&local, None, &file.filename).await?,
@@ -175,7 +177,8 @@ async fn fetched(
         failed.failure.permanent |= failed.retry_after.is_some();
         failed.failure
     })?;
-    let file = sources::local_file(shared, (&object, None), scratch, progress).await;
+    let file =
+        sources::local_file(shared, (&object, None), Reader::Render, scratch, progress).await;
     let (file, _pinned) = file.map_err(|error| failure::of_store(&error))?;
     Ok(Taken {
         content_type: sniffed(&file, None, "").await?,

@@ -11,6 +11,7 @@ use actors::WorkerCommand;
 use cluster::model::Failure;
 use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
 
+use super::excerpts::Reader;
 use super::files::Files;
 use super::needs::Needs;
 use super::single::SingleWorker;
@@ -18,10 +19,10 @@ use super::stage::{Unfinished, asset_object, stored};
 use super::take::take;
 use super::transfer::Fetched;
 use super::turns::{Ticket, Turns};
-use super::{Host, Shared, accept, excerpts, faces, speech, transfer, voices};
+use super::{Host, Shared, accept, faces, speech, transfer, voices};
 use crate::composition::{LateRequest, SourceUse};
 use crate::failure;
-use crate::order::{self, FetchedSource, Made, Order, PreviewOrder};
+use crate::order::{self, Envelope, FetchedSource, Made, Order, PreviewOrder};
 use crate::plan::{self, Spans, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::Purpose;
@@ -133,6 +134,7 @@ impl Previews {
         };
         rename(&dirs.input, &parked.input)?;
         let mut files = Files::new(&self.shared, &parked, &progress);
+        files.reader = Reader::Preview;
         let reader = late
             .as_ref()
             .map(|late| Box::new(late.for_range_reads(request.composition.clone())));
@@ -148,7 +150,7 @@ impl Previews {
                 source.await.map_err(|error| failure::of_io(&error))?
             } else {
                 let source = self.source(&request, used, &files, &dirs.own, &progress);
-                excerpts::for_preview(source).await?
+                Box::pin(source).await?
             };
             faces::give_cached(cache, &request.composition, &source).await?;
             source.file = dirs.input.join(source.file.file_name().unwrap_or_default());
@@ -246,9 +248,13 @@ impl Previews {
         dirs: &RunDirs,
         time_left: &mut Duration,
     ) -> Result<Vec<Vec<u8>>, Failure> {
-        let order = Box::new(Order::Preview(order.clone()));
-        let order = order::encode_with_late(&Order::InWorkspace(workspace.to_owned(), order), late)
-            .map_err(|error| failure::engine(error.to_string()))?;
+        let order = order::encode(&Envelope {
+            order: Order::Preview(order.clone()),
+            late: late.cloned(),
+            workspace: Some(workspace.to_owned()),
+            has_partial_sources: false,
+        })
+        .map_err(|error| failure::engine(error.to_string()))?;
         let (_worker, contention) = self.single.turns.worker().await;
         let start = Instant::now();
         rename(&parked_inputs(dirs), &dirs.input)?;
@@ -289,6 +295,7 @@ impl Previews {
             &self.shared,
             &request.workspace,
             (&used, key.2.as_ref()),
+            files.reader,
             own,
             progress,
         )

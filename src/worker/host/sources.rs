@@ -10,7 +10,7 @@ use actors::ports::{Assignment, SourceDownload, SourcePins};
 use cluster::model::{ObjectRef, TaskKind};
 use futures::{StreamExt as _, TryStreamExt as _};
 
-use super::excerpts::{self, Excerpt};
+use super::excerpts::{self, Excerpt, Reader};
 use super::needs::Needs;
 use super::transfer::{self, Fetched, SOURCES_AT_ONCE};
 use super::{Shared, audio, goes_on, segment_cache, stage, stages};
@@ -49,6 +49,7 @@ pub(super) fn follow_purges(shared: &Shared) {
 pub(super) async fn local_file(
     shared: &Shared,
     (object, spans): (&ObjectRef, Option<&Excerpt>),
+    reader: Reader,
     scratch: &Path,
     progress: &AtomicU64,
 ) -> Result<(PathBuf, Option<Pinned>), StoreError> {
@@ -63,7 +64,7 @@ pub(super) async fn local_file(
         if cache.has(object) {
             metrics::cache_hit("source", object.size);
         }
-        let pinned = pin(shared, cache, (object, spans), progress).await?;
+        let pinned = pin(shared, cache, (object, spans), reader, progress).await?;
         Ok((pinned.path(), Some(pinned)))
     };
     moving_file(object.size, goes_on(progress), file).await
@@ -74,10 +75,11 @@ async fn pin(
     shared: &Shared,
     cache: &Arc<SourceCache>,
     (object, spans): (&ObjectRef, Option<&Excerpt>),
+    reader: Reader,
     progress: &AtomicU64,
 ) -> Result<Pinned, StoreError> {
     if let Some(spans) = spans.filter(|_| !cache.has(object))
-        && let Some(pinned) = excerpts::cached(shared, object, spans, progress).await
+        && let Some(pinned) = excerpts::cached(shared, object, spans, reader, progress).await
     {
         return Ok(pinned);
     }
@@ -114,7 +116,13 @@ pub(super) async fn missing(
             let pinned = moving_file(
                 source.size,
                 goes_on(progress),
-                pin(shared, cache, (&source, needs.excerpt(&source)), progress),
+                pin(
+                    shared,
+                    cache,
+                    (&source, needs.excerpt(&source)),
+                    Reader::Render,
+                    progress,
+                ),
             )
             .await;
             let is_fetched = assignment.fetched.is_some()

@@ -18,8 +18,8 @@ use super::{Shared, audio, faces, people, speech, voices};
 use crate::composition::{LateRequest, SourceUse};
 use crate::failure;
 use crate::order::{
-    self, AudioOrder, AudioStep, FetchedSource, IngestOrder, JoinOrder, Order, PrepareOrder,
-    SegmentsOrder,
+    self, AudioOrder, AudioStep, Envelope, FetchedSource, IngestOrder, JoinOrder, Order,
+    PrepareOrder, SegmentsOrder,
 };
 use crate::plan::{CutSettings, Plan, asset_of};
 use crate::scratch::RunDirs;
@@ -87,19 +87,19 @@ pub(super) async fn stage(
         reserved.map_err(|error| failure::of_io(&error))?;
     }
     let mut files = Files::new(shared, &dirs, progress);
-    let (mut order, late) = if first.granted.task.kind == TaskKind::Prepare {
+    let (order, late) = if first.granted.task.kind == TaskKind::Prepare {
         Box::pin(prepare(&mut files, first)).await?
     } else {
         (order(&mut files, first, run, to_probe).await?, None)
     };
-    if matches!(order, Order::Segments(_)) {
-        order = Order::InWorkspace(first.workspace.clone(), Box::new(order));
-    }
-    if files.is_partial.into_inner() {
-        order = Order::Partial(Box::new(order));
-    }
-    let bytes =
-        order::encode_with_late(&order, late.as_ref()).map_err(|error| unwritten(&error))?;
+    let draws_frames = matches!(order, Order::Segments(_));
+    let envelope = Envelope {
+        order,
+        late,
+        workspace: draws_frames.then(|| first.workspace.clone()),
+        has_partial_sources: files.is_partial.into_inner(),
+    };
+    let bytes = order::encode(&envelope).map_err(|error| unwritten(&error))?;
     let staged = Staged {
         order: bytes,
         scratch: dirs.output,
@@ -355,8 +355,15 @@ async fn obtain(
         // A render that was admitted before there were fetches.
         (None, None) => {
             let workspace = &assignment.workspace;
-            let source =
-                transfer::fetch_one(shared, workspace, (&used, None), own, files.progress).await?;
+            let source = transfer::fetch_one(
+                shared,
+                workspace,
+                (&used, None),
+                files.reader,
+                own,
+                files.progress,
+            )
+            .await?;
             let file = files.one(source.object()).await?;
             (source.into_parts(), file)
         }

@@ -15,7 +15,7 @@ use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 use super::auxiliary::Driver;
-use super::excerpts::{Excerpt, WantedSpans};
+use super::excerpts::{Excerpt, Reader, WantedSpans};
 use super::request::Request;
 use super::{Shared, deliver, goes_on, ingest};
 use crate::composition::{SourceKind, SourceUse};
@@ -137,6 +137,7 @@ async fn fetch(
                     shared,
                     workspace,
                     (&used, spans.as_ref()),
+                    Reader::Render,
                     scratch,
                     progress,
                 )
@@ -241,6 +242,7 @@ pub(super) async fn fetch_one(
     shared: &Shared,
     workspace: &str,
     (used, spans): (&SourceUse, Option<&Spans>),
+    reader: Reader,
     scratch: &Path,
     progress: &Arc<AtomicU64>,
 ) -> Result<Fetched, FetchFailure> {
@@ -251,14 +253,13 @@ pub(super) async fn fetch_one(
             let fetched = fetcher.fetch(workspace, &used.url, limit, scratch, progress);
             return Ok(Fetched::Whole(fetched.await?));
         }
-        let wanted = spans.map(|spans| {
-            WantedSpans(
-                shared,
-                Excerpt {
-                    spans: spans.clone(),
-                    is_checked: true,
-                },
-            )
+        let wanted = spans.map(|spans| WantedSpans {
+            shared,
+            excerpt: Excerpt {
+                spans: spans.clone(),
+                is_checked: true,
+            },
+            reader,
         });
         let wanted = wanted.as_ref().map(|wanted| wanted as &dyn Wanted);
         let (object, identity) = fetcher

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use actors::protocol::{FromWorker, SLOT_VARIABLE, ToWorker, read_reply, write_message};
 use anyhow::{Context as _, bail, ensure};
 
-use crate::order::{self, Made, Order};
+use crate::order::{self, Envelope, Made, Order};
 use crate::program;
 
 /// The default of `render.stall_timeout`.
@@ -67,7 +67,7 @@ impl Slot {
     }
 
     pub(super) fn carry_out(&mut self, order: &Order) -> anyhow::Result<Vec<Made>> {
-        let order = order::encode(order)?;
+        let order = order::encode(&Envelope::new(order.clone()))?;
         write_message(&mut self.stdin, &ToWorker::Run { order })?;
         let mut made: Vec<Made> = Vec::new();
         let mut position: (u32, u64) = (0, 0);

@@ -12,7 +12,7 @@ use futures::FutureExt as _;
 use tokio::time::timeout;
 
 use super::transfers::World;
-use crate::host::excerpts::{Excerpt, WantedSpans, for_preview};
+use crate::host::excerpts::{Excerpt, Reader, WantedSpans};
 use crate::host::previews::{LIMIT, PreviewWorker};
 use crate::host::{Previews, sources};
 use crate::store::fetch::{FetchLimits, Fetcher, Guard, MIN_EXCERPTED, Wanted as _};
@@ -82,12 +82,13 @@ impl Node {
     }
 
     /// The size of the file that a trimmed clip gets.
-    async fn read(&self, object: &ObjectRef) -> u64 {
+    async fn read(&self, object: &ObjectRef, reader: Reader) -> u64 {
         let spans = trimmed();
         let progress = AtomicU64::new(0);
         let read = sources::local_file(
             &self.world.host.shared,
             (object, Some(&spans)),
+            reader,
             self.home.path(),
             &progress,
         );
@@ -97,7 +98,11 @@ impl Node {
 
     async fn look_up(&self) {
         let excerpt = tempfile::NamedTempFile::new_in(&self.home).unwrap();
-        let wanted = WantedSpans(&self.world.host.shared, trimmed());
+        let wanted = WantedSpans {
+            shared: &self.world.host.shared,
+            excerpt: trimmed(),
+            reader: Reader::Render,
+        };
         assert_eq!(wanted.missing(excerpt.path()).await, None);
     }
 }
@@ -112,11 +117,11 @@ async fn a_render_reads_the_whole_source_while_a_preview_of_it_waits() {
         while !contention.is_contended() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        node.read(&object).await
+        node.read(&object, Reader::Render).await
     };
     tokio::select! {
         size = timeout(LIMIT, render) => assert_eq!(size, Ok(object.size)),
-        _ = for_preview(node.read(&object)) => panic!("the preview read the whole source"),
+        _ = node.read(&object, Reader::Preview) => panic!("the preview read the whole source"),
     }
 }
 

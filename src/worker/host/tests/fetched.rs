@@ -13,7 +13,7 @@ use cluster::model::{
 use serde_json::json;
 
 use super::transfers::{World, picture};
-use crate::order::{self, Order};
+use crate::order::{self, Envelope, Order};
 use crate::plan::RequestObject;
 use crate::store::{digest, keys};
 
@@ -86,7 +86,8 @@ async fn a_render_is_prepared_from_what_was_fetched_and_nothing_is_asked_for_aga
     serving.abort();
 
     let staged = stage(&world, &request, EPOCH).await.unwrap();
-    let Order::Prepare(order) = order::decode(&staged.order).unwrap() else {
+    let envelope: Envelope = order::decode(&staged.order).unwrap();
+    let Order::Prepare(order) = envelope.order else {
         panic!("another order");
     };
     let sources: Vec<_> = order.sources.iter().map(|one| one.object.sha256).collect();
