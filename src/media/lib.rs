@@ -48,7 +48,8 @@ mod wave;
 mod webm;
 mod window;
 
-use std::path::Path;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -75,6 +76,17 @@ pub use framelane_model::timeline::{
     YuvColor,
 };
 use framelane_types::FrameRange;
+
+/// How the frames of a video are requested. The frames are the same for all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// One after another, by a slot. Only this uses the selected [`VideoDecoder`].
+    Sequential,
+    /// Each alone and urgently: no later frame is decoded, and the decoder may use the whole machine.
+    Single,
+    /// Urgently, and perhaps the following ones later. The damage of one frame may be reported for others too.
+    Stepping,
+}
 
 /// Decoded pictures of one source.
 pub trait FrameSource: Send {
@@ -223,6 +235,24 @@ pub struct EncodeSettings {
     pub threads: u32,
 }
 
+/// What the encoder of a segment is told beyond its [`EncodeSettings`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum EncodeMode {
+    /// Every frame is encoded, with the encoder's own parameter sets.
+    Plain,
+    /// A segment between copied ones, or with repeated frames. The sink fails if it cannot match the parameter sets.
+    Conformed(Conformance),
+    /// An H.264 segment for `rate_control: auto`. The SPS and PPS are the same for all classes.
+    Auto {
+        /// The content that x264 is tuned for.
+        class: SegmentClass,
+        /// As [`Conformance::holds`].
+        holds: Vec<u32>,
+    },
+    /// The frame of a PNG or JPEG render, encoded so that the join need not decode it.
+    Image(ImageSettings),
+}
+
 /// What the bitstream of an H.264 segment must match, and what that of an H.264, VP9 or `ProRes` segment may omit.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Conformance {
@@ -262,6 +292,8 @@ pub struct JoinSettings {
 
 /// The media engine: everything the worker asks of it. One implementation drives `GStreamer`,
 /// one makes synthetic frames for tests without native libraries.
+///
+/// Only optional features have a default, which says that the engine lacks them.
 pub trait MediaEngine: Send + Sync {
     /// Finds out what a file is, including every frame's time.
     ///
@@ -273,9 +305,7 @@ pub trait MediaEngine: Send + Sync {
     ///
     /// # Errors
     /// As [`MediaEngine::probe`].
-    fn report(&self, _file: &Path, info: &MediaInfo) -> Result<Report, MediaError> {
-        Ok(Report::of(info))
-    }
+    fn report(&self, file: &Path, info: &MediaInfo) -> Result<Report, MediaError>;
 
     /// Opens a video for reading from frame `first` on.
     ///
@@ -286,21 +316,8 @@ pub trait MediaEngine: Send + Sync {
         file: &Path,
         info: &VideoInfo,
         first: u64,
+        access: Access,
     ) -> Result<Box<dyn FrameSource>, MediaError>;
-
-    /// Opens a video of which single pictures are wanted: the same ones, but none after them is decoded, and the
-    /// decoder may use the whole machine.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::probe`].
-    fn open_for_single(
-        &self,
-        file: &Path,
-        info: &VideoInfo,
-        first: u64,
-    ) -> Result<Box<dyn FrameSource>, MediaError> {
-        self.open(file, info, first)
-    }
 
     /// Begins a segment file.
     ///
@@ -309,73 +326,15 @@ pub trait MediaEngine: Send + Sync {
     fn encode(
         &self,
         settings: &EncodeSettings,
+        mode: &EncodeMode,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError>;
-
-    /// [`MediaEngine::encode`] for a segment between copied ones, or with repeated frames.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::encode`]; the sink fails if it cannot match the parameter sets.
-    fn encode_conformed(
-        &self,
-        settings: &EncodeSettings,
-        _conformance: &Conformance,
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        self.encode(settings, file)
-    }
-
-    /// [`MediaEngine::open_for_single`] for a decoder that can continue with the following frames. It may report
-    /// the damage of one frame for others too.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::open`].
-    #[doc(hidden)]
-    fn open_for_stepping(
-        &self,
-        file: &Path,
-        info: &VideoInfo,
-        first: u64,
-    ) -> Result<Box<dyn FrameSource>, MediaError> {
-        self.open_for_single(file, info, first)
-    }
-
-    /// [`MediaEngine::encode`] for the frame of a PNG or JPEG render, so that the join need not decode it.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::encode`].
-    #[doc(hidden)]
-    fn encode_image(
-        &self,
-        settings: &EncodeSettings,
-        _image: ImageSettings,
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        self.encode(settings, file)
-    }
-
-    /// [`MediaEngine::encode`] for an H.264 segment of `class`, with [`Conformance::holds`]. The SPS and PPS are the same.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::encode_conformed`].
-    #[doc(hidden)]
-    fn encode_auto(
-        &self,
-        settings: &EncodeSettings,
-        _class: SegmentClass,
-        _holds: &[u32],
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        self.encode(settings, file)
-    }
 
     /// The indices of a video's keyframes, where they are known.
     ///
     /// # Errors
     /// As [`MediaEngine::probe`].
-    fn keyframes(&self, _file: &Path) -> Result<Vec<u64>, MediaError> {
-        Ok(Vec::new())
-    }
+    fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError>;
 
     /// Checks that `frames` of an H.264 source decode by themselves, and returns the `avcC` record of their copy at `rate`.
     ///
@@ -410,13 +369,11 @@ pub trait MediaEngine: Send + Sync {
     /// When they cannot be read or written.
     fn copy_audio(
         &self,
-        _file: &Path,
-        _clip: &MixClip,
-        _samples: u64,
-        _out: &Path,
-    ) -> Result<bool, MediaError> {
-        Ok(false)
-    }
+        file: &Path,
+        clip: &MixClip,
+        samples: u64,
+        out: &Path,
+    ) -> Result<bool, MediaError>;
 
     /// The byte ranges that an excerpt of an MP4 file lacks for decoding `spans`, in nanoseconds of source time.
     ///
@@ -426,55 +383,25 @@ pub trait MediaEngine: Send + Sync {
         &self,
         _file: &Path,
         _spans: &[(i64, i64)],
-    ) -> Result<Vec<std::ops::Range<u64>>, MediaError> {
+    ) -> Result<Vec<Range<u64>>, MediaError> {
         Err(unavailable("reading an excerpt"))
     }
 
     /// Mixes and encodes the timeline's sound into a file at `out` that [`MediaEngine::join`] takes. `files[n]` is source `n`
     /// of the plan's clips. `progress` is called with the samples done.
     ///
+    /// With a `window`, only those samples are written: damage counts from their start, and `progress` counts steps.
+    ///
     /// # Errors
-    /// When a source's sound cannot be decoded.
+    /// When a source's sound cannot be decoded, or this engine cannot mix a window.
     fn mix(
         &self,
         plan: &MixPlan,
-        files: &[std::path::PathBuf],
+        window: Option<Range<u64>>,
+        files: &[PathBuf],
         out: &Path,
         progress: &mut dyn FnMut(u64),
-    ) -> Result<Vec<DamagedClip>, MediaError>;
-
-    /// [`MediaEngine::mix`], which also reports the loudness reached.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::mix`].
-    fn mix_with_report(
-        &self,
-        plan: &MixPlan,
-        files: &[std::path::PathBuf],
-        out: &Path,
-        progress: &mut dyn FnMut(u64),
-    ) -> Result<MixReport, MediaError> {
-        Ok(MixReport {
-            damaged: self.mix(plan, files, out, progress)?,
-            ..MixReport::default()
-        })
-    }
-
-    /// [`MediaEngine::mix_with_report`] for the samples `window` of the mix. Reported damage counts from their start.
-    ///
-    /// # Errors
-    /// As [`MediaEngine::mix`], and when this engine mixes only as a whole.
-    #[doc(hidden)]
-    fn mix_window(
-        &self,
-        _plan: &MixPlan,
-        _window: &std::ops::Range<u64>,
-        _files: &[std::path::PathBuf],
-        _out: &Path,
-        _progress: chunks::Progress<'_>,
-    ) -> Result<MixReport, MediaError> {
-        Err(unavailable("window"))
-    }
+    ) -> Result<MixReport, MediaError>;
 
     /// The steps of [`MediaEngine::mix`], for audio in chunks.
     ///
@@ -485,21 +412,7 @@ pub trait MediaEngine: Send + Sync {
         Err(unavailable("render.parallel_audio"))
     }
 
-    /// Fills `out` with the 48 kHz samples of audio track `track`, from sample `from` on.
-    ///
-    /// # Errors
-    /// When the track cannot be decoded.
-    fn read_audio(
-        &self,
-        file: &Path,
-        track: usize,
-        from: u64,
-        out: &mut [[f32; 2]],
-    ) -> Result<(), MediaError> {
-        self.open_audio(file, track, from)?.read(out)
-    }
-
-    /// The same samples as a stream.
+    /// The 48 kHz samples of audio track `track`, from sample `from` on.
     ///
     /// # Errors
     /// When the track cannot be decoded.
@@ -521,44 +434,25 @@ pub trait MediaEngine: Send + Sync {
     /// [`MediaError::Invalid`] when the inputs don't fit together.
     fn join(
         &self,
-        segments: &[std::path::PathBuf],
+        segments: &[PathBuf],
         audio: Option<&Path>,
         settings: &JoinSettings,
         out: &Path,
     ) -> Result<(), MediaError>;
 
-    /// A JPEG thumbnail of `joined`, which was made of `segments` with the frames `ranges`. `None` for audio-only output.
+    /// A JPEG thumbnail of `joined`, which was made of `segments` with the frames `ranges`. It shows the output's `frame`,
+    /// or else one that the engine selects. `None` for audio-only output.
     ///
     /// # Errors
     /// When the output cannot be decoded.
     fn thumbnail(
         &self,
-        _joined: &Path,
-        _container: Container,
-        _segments: &[std::path::PathBuf],
-        _ranges: &[FrameRange],
-    ) -> Result<Option<Vec<u8>>, MediaError> {
-        Ok(None)
-    }
-
-    /// As [`Self::thumbnail`], of the output's `frame` if one is given. `None` if the engine cannot select a frame.
-    ///
-    /// # Errors
-    /// When the output cannot be decoded.
-    #[doc(hidden)]
-    fn thumbnail_at(
-        &self,
         joined: &Path,
         container: Container,
-        segments: &[std::path::PathBuf],
+        segments: &[PathBuf],
         ranges: &[FrameRange],
         frame: Option<u64>,
-    ) -> Result<Option<Vec<u8>>, MediaError> {
-        match frame {
-            Some(_) => Ok(None),
-            None => self.thumbnail(joined, container, segments, ranges),
-        }
-    }
+    ) -> Result<Option<Vec<u8>>, MediaError>;
 
     /// What of the engine can change pixels or bytes: versions, decoders, encoder settings.
     fn fingerprint(&self) -> String;
@@ -573,15 +467,6 @@ pub trait MediaEngine: Send + Sync {
     #[doc(hidden)]
     fn selected_codecs(&self) -> Option<&dyn SelectedCodecs> {
         None
-    }
-
-    /// The codecs of the selected `encoder` that the device lacks, which are encoded in software.
-    #[doc(hidden)]
-    fn software_fallbacks(
-        &self,
-        _encoder: VideoEncoder,
-    ) -> Vec<framelane_model::output::VideoCodec> {
-        Vec::new()
     }
 }
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use framelane_model::output::VideoCodec;
 use serde::{Deserialize, Serialize};
 
 use crate::{MediaEngine, MediaError};
@@ -129,6 +130,9 @@ impl CodecUse {
 pub trait SelectedCodecs {
     /// The same engine, with software for `uses`.
     fn without(&self, uses: &[CodecUse]) -> Arc<dyn MediaEngine>;
+
+    /// The codecs of the selected `encoder` that the device lacks, which are encoded in software.
+    fn software_fallbacks(&self, encoder: VideoEncoder) -> Vec<VideoCodec>;
 
     /// Decodes `file` with the selected decoder and with libavcodec. Returns why they disagree, unless every sample is equal.
     ///

@@ -2,17 +2,20 @@
 //! files, pictures carry their own index, and written files describe their input. Not a player of
 //! real files.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AudioInfo, DamagedClip, EncodeSettings, EncodedSegment, Frame, FrameSink, FrameSource,
-    FrameTable, JoinSettings, MediaEngine, MediaError, MediaInfo, MixPlan, PixelFormat, Plane,
-    VideoInfo, YuvColor,
+    Access, AudioInfo, EncodeMode, EncodeSettings, EncodedSegment, Frame, FrameSink, FrameSource,
+    FrameTable, JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan, MixReport,
+    PixelFormat, Plane, Report, VideoInfo, YuvColor, unavailable,
 };
 use framelane_model::composition::time::FrameRate;
+use framelane_model::output::Container;
+use framelane_types::FrameRange;
 
 /// Bytes of the index at the beginning of a picture.
 const INDEX_BYTES: usize = 8;
@@ -114,11 +117,16 @@ impl MediaEngine for SyntheticEngine {
         })
     }
 
+    fn report(&self, _file: &Path, info: &MediaInfo) -> Result<Report, MediaError> {
+        Ok(Report::of(info))
+    }
+
     fn open(
         &self,
         file: &Path,
         info: &VideoInfo,
         _first: u64,
+        _access: Access,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
         let _: SyntheticSource = read_json(file)?;
         Ok(Box::new(Source { info: info.clone() }))
@@ -127,6 +135,7 @@ impl MediaEngine for SyntheticEngine {
     fn encode(
         &self,
         settings: &EncodeSettings,
+        _mode: &EncodeMode,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
         let of_all = EncodeSettings {
@@ -143,13 +152,31 @@ impl MediaEngine for SyntheticEngine {
         }))
     }
 
+    fn keyframes(&self, _file: &Path) -> Result<Vec<u64>, MediaError> {
+        Ok(Vec::new())
+    }
+
+    fn copy_audio(
+        &self,
+        _file: &Path,
+        _clip: &MixClip,
+        _samples: u64,
+        _out: &Path,
+    ) -> Result<bool, MediaError> {
+        Ok(false)
+    }
+
     fn mix(
         &self,
         plan: &MixPlan,
+        window: Option<Range<u64>>,
         files: &[PathBuf],
         out: &Path,
         progress: &mut dyn FnMut(u64),
-    ) -> Result<Vec<DamagedClip>, MediaError> {
+    ) -> Result<MixReport, MediaError> {
+        if window.is_some() {
+            return Err(unavailable("window"));
+        }
         for clip in &plan.clips {
             let file = files
                 .get(clip.source)
@@ -158,7 +185,7 @@ impl MediaEngine for SyntheticEngine {
         }
         progress(plan.samples);
         write_json(out, plan)?;
-        Ok(Vec::new())
+        Ok(MixReport::default())
     }
 
     fn join(
@@ -195,6 +222,17 @@ impl MediaEngine for SyntheticEngine {
             return Err(MediaError::Invalid("wrong number of samples".into()));
         }
         write_json(out, &joined)
+    }
+
+    fn thumbnail(
+        &self,
+        _joined: &Path,
+        _container: Container,
+        _segments: &[PathBuf],
+        _ranges: &[FrameRange],
+        _frame: Option<u64>,
+    ) -> Result<Option<Vec<u8>>, MediaError> {
+        Ok(None)
     }
 
     fn fingerprint(&self) -> String {
@@ -282,7 +320,7 @@ fn broken(error: &serde_json::Error) -> MediaError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use framelane_model::output::{Coding, Container, VideoCodec};
+    use framelane_model::output::{Coding, VideoCodec};
 
     const CODING: Coding = Coding {
         codec: Some(VideoCodec::H264),
@@ -320,9 +358,11 @@ mod tests {
         for (part, range) in [0..4, 4..10].into_iter().enumerate() {
             let file = path(&format!("part{part}"));
             let mut reader = SyntheticEngine
-                .open(&path("source"), &video, range.start)
+                .open(&path("source"), &video, range.start, Access::Sequential)
                 .expect("opened");
-            let mut writer = SyntheticEngine.encode(&settings, &file).expect("begun");
+            let mut writer = SyntheticEngine
+                .encode(&settings, &EncodeMode::Plain, &file)
+                .expect("begun");
             for index in range {
                 writer
                     .push(&reader.frame(index).expect("a frame"))

@@ -39,11 +39,10 @@ pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), 
         }
     }
     let engine = tools.engine()?;
-    let sources = &order.sources;
-    let report = match plan.timeline.audio_window() {
-        Some(window) => engine.mix_window(&mix, &window, sources, &file, &|_| run.advance(1)),
-        None => engine.mix_with_report(&mix, sources, &file, &mut |samples| run.reach(samples)),
-    };
+    let window = plan.timeline.audio_window();
+    let report = engine.mix(&mix, window, &order.sources, &file, &mut |done| {
+        run.reach(done)
+    });
     let report = report.map_err(|error| of_mix(&error, &plan))?;
     finish(&plan, report, file, run)
 }

@@ -16,7 +16,9 @@ use super::prepare::{self, Known};
 use super::tools::Tools;
 use super::{failure, wrong_kind};
 use crate::composition::SourceKind;
-use crate::media::{FrameSource, MediaError, MediaInfo, VideoInfo, Window, WindowAxis, analysis};
+use crate::media::{
+    Access, FrameSource, MediaError, MediaInfo, VideoInfo, Window, WindowAxis, analysis,
+};
 use crate::render::image::{Animation, decode_image};
 
 /// Bytes of a frame above which it is reduced at once. Cut detection holds five.
@@ -179,7 +181,7 @@ fn analyse(
         let decoder = match &mut decoder {
             Some(decoder) => decoder,
             None if info.has_video_codec() => {
-                decoder.insert(engine.open(&source.file, video, index)?)
+                decoder.insert(engine.open(&source.file, video, index, Access::Sequential)?)
             }
             None => decoder.insert(Box::new(Animation::open(&source.file, max_pixels, index)?)),
         };

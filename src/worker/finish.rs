@@ -118,7 +118,7 @@ fn thumbnail(
 ) -> Result<Option<PathBuf>, Failure> {
     let container = plan.timeline.composition.output_format;
     let frame = plan.timeline.thumbnail_frame();
-    let jpeg = engine.thumbnail_at(joined, container, &order.segments, &plan.segments, frame);
+    let jpeg = engine.thumbnail(joined, container, &order.segments, &plan.segments, frame);
     let Ok(Some(jpeg)) =
         jpeg.inspect_err(|error| tracing::warn!(%error, "failed to make the thumbnail"))
     else {

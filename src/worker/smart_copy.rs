@@ -10,7 +10,9 @@ use super::segment::encode_settings;
 use crate::composition::{Element, ElementKind, Warning, WarningCode};
 use crate::media::bitstream::{self, Chroma, Coded};
 use crate::media::container::{self, Input, Packets};
-use crate::media::{Conformance, Frame, MediaEngine, MediaError, PictureReport, VideoInfo};
+use crate::media::{
+    Conformance, EncodeMode, Frame, MediaEngine, MediaError, PictureReport, VideoInfo,
+};
 use crate::output::{Holds, VideoCodec};
 use crate::plan::{Copied, Plan};
 use crate::render::path;
@@ -252,13 +254,11 @@ impl Search<'_> {
             encode_settings(self.plan, FrameRange { start: 0, end: 2 }),
             self.scratch.join("trial.mp4"),
         );
-        let conformance = Conformance {
+        let mode = EncodeMode::Conformed(Conformance {
             avc_config: Some(config.to_vec()),
             holds: Vec::new(),
-        };
-        let mut sink = self
-            .engine
-            .encode_conformed(&settings, &conformance, &file)?;
+        });
+        let mut sink = self.engine.encode(&settings, &mode, &file)?;
         let frame = Frame::grey(settings.width, settings.height);
         sink.push(&frame)?;
         sink.push(&frame)?;

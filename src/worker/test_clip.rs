@@ -7,7 +7,9 @@ use std::sync::LazyLock;
 use anyhow::Context as _;
 use cluster::model::FrameRate;
 
-use crate::media::{EncodeSettings, Frame, FrameSource, JoinSettings, MediaEngine, YuvColor};
+use crate::media::{
+    Access, EncodeMode, EncodeSettings, Frame, FrameSource, JoinSettings, MediaEngine, YuvColor,
+};
 use crate::output::{Coding, Container, VideoCodec};
 use crate::render::i420_frame;
 
@@ -94,7 +96,7 @@ impl TestClip {
             threads: 1,
         };
         let file = directory.join(format!("test-{}.mp4", frames.start));
-        let mut sink = engine.encode(&settings, &file)?;
+        let mut sink = engine.encode(&settings, &EncodeMode::Plain, &file)?;
         for index in frames {
             sink.push(&self.frame(index))?;
         }
@@ -125,7 +127,7 @@ impl TestClip {
 
 pub(super) fn open(engine: &dyn MediaEngine, file: &Path) -> anyhow::Result<Box<dyn FrameSource>> {
     let video = engine.probe(file)?.video.context("no video track")?;
-    Ok(engine.open(file, &video, 0)?)
+    Ok(engine.open(file, &video, 0, Access::Sequential)?)
 }
 
 fn noise(seed: usize) -> u8 {

@@ -1,6 +1,6 @@
 //! AVIF pictures, whose alpha is a picture of its own.
 
-use framelane::media::{MediaEngine, PixelFormat};
+use framelane::media::{Access, MediaEngine, PixelFormat};
 
 use crate::media::engine;
 use crate::support::clips::ffmpeg;
@@ -29,7 +29,9 @@ fn colours_and_alpha_of_both_depths_come_back() {
         let video = info.video.as_ref().expect("a picture");
         assert_eq!((info.container.as_str(), info.is_still()), ("avif", true));
         assert_eq!((video.width, video.height, video.frames.len()), (32, 32, 1));
-        let mut source = engine().open(&file, video, 0).expect("opened");
+        let mut source = engine()
+            .open(&file, video, 0, Access::Sequential)
+            .expect("opened");
         let frame = source.frame(0).expect("decoded");
         assert_eq!(frame.format, PixelFormat::Rgba, "{name}");
         for (x, expected) in [(5, [255, 0, 0, 255]), (26, [0, 0, 128, 128])] {

@@ -1,6 +1,6 @@
 //! HDR and wide-gamut sources. Expected values come from BT.2408 and from zimg.
 
-use framelane::media::{MediaEngine, PixelFormat};
+use framelane::media::{Access, MediaEngine, PixelFormat};
 
 use crate::media::engine;
 use crate::support::clips::ffmpeg;
@@ -16,7 +16,11 @@ fn decoded(graph: &str, primaries: &str, transfer: &str) -> [u8; 3] {
     ffmpeg(&arguments.split(' ').collect::<Vec<_>>(), &[], &file);
     let video = engine().probe(&file).unwrap().video.unwrap();
     assert!(!video.plain);
-    let frame = engine().open(&file, &video, 0).unwrap().frame(0).unwrap();
+    let frame = engine()
+        .open(&file, &video, 0, Access::Sequential)
+        .unwrap()
+        .frame(0)
+        .unwrap();
     assert_eq!(frame.format, PixelFormat::Rgba);
     frame.planes[0].data[..3].try_into().unwrap()
 }

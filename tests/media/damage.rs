@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use framelane::media::{MediaEngine, MediaError, container};
+use framelane::media::{Access, MediaEngine, MediaError, container};
 
 use super::kinds::{made, numbers, run, shown};
 use crate::media::engine;
@@ -74,7 +74,9 @@ fn errors_that_a_decoder_conceals_are_damage() {
         }
         std::fs::write(&film, bytes).unwrap();
         let video = engine().probe(&film).unwrap().video.unwrap();
-        let mut reader = engine().open(&film, &video, 0).expect("opened");
+        let mut reader = engine()
+            .open(&film, &video, 0, Access::Sequential)
+            .expect("opened");
         let damaged: Vec<u64> = (0..30)
             .filter(|&index| {
                 reader.frame(index).expect("a picture");

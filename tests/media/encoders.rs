@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use framelane::composition::time::FrameRate;
-use framelane::media::{EncodeSettings, Frame, JoinSettings, MediaEngine};
+use framelane::media::{EncodeMode, EncodeSettings, Frame, JoinSettings, MediaEngine};
 use framelane::output::{Coding, Container, VideoCodec};
 
 use super::writing::{planes, settings};
@@ -88,7 +88,9 @@ fn made(
 ) -> PathBuf {
     let segments = cuts.windows(2).enumerate().map(|(part, ends)| {
         let file = dir.join(format!("part{part}"));
-        let mut sink = engine().encode(settings, &file).expect("begun");
+        let mut sink = engine()
+            .encode(settings, &EncodeMode::Plain, &file)
+            .expect("begun");
         for number in ends[0]..ends[1] {
             sink.push(&picture(film, number)).expect("pushed");
         }
@@ -217,7 +219,9 @@ fn x265_encodes_narrow_and_short_frames() {
             frames: 10,
             ..settings_of(VideoCodec::H265)
         };
-        let mut sink = engine().encode(&settings, &file).unwrap();
+        let mut sink = engine()
+            .encode(&settings, &EncodeMode::Plain, &file)
+            .unwrap();
         for frame in 0..10 {
             let samples = (0..width * height * 3 / 2).map(|at| (at % width + frame) as u8);
             sink.push(&planes(&samples.collect(), width, height))

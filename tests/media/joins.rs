@@ -202,7 +202,7 @@ fn aac_has_a_roll_group() {
         loudness: None,
     };
     let audio = dir.path().join("mix.m4a");
-    engine().mix(&plan, &[], &audio, &mut |_| {}).unwrap();
+    engine().mix(&plan, None, &[], &audio, &mut |_| {}).unwrap();
     let rate = framelane::composition::time::FrameRate::new(30, 1).unwrap();
     let video = std::fs::read(super::writing::joined(
         dir.path(),

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use framelane::composition::time::MediaTime;
-use framelane::media::{Frame, MediaEngine, MediaInfo, PixelFormat};
+use framelane::media::{Access, Frame, MediaEngine, MediaInfo, PixelFormat};
 use framelane::timeline::Matrix;
 
 use crate::media::engine;
@@ -69,7 +69,9 @@ pub(super) fn shown(file: &Path, from: i64, count: u64) -> Vec<Option<u64>> {
         .probe(file)
         .unwrap_or_else(|e| panic!("{file:?}: {e}"));
     let video = info.video.expect("pictures");
-    let mut source = engine.open(file, &video, 0).expect("opened");
+    let mut source = engine
+        .open(file, &video, 0, Access::Sequential)
+        .expect("opened");
     (0..count)
         .map(|n| {
             let time = MediaTime::new(i128::from(n), 30) + MediaTime::from_nanos(from);
@@ -414,7 +416,9 @@ fn flat_colours_come_out_as_they_went_in() {
         assert_eq!(video.frames.len(), frames, "{name}");
         assert_eq!(video.frames.end(), 1_000_000_000, "{name}");
         let indices = if frames == 1 { [0, 0] } else { [3, 9] };
-        let mut reader = engine().open(&file, &video, indices[0]).expect("opened");
+        let mut reader = engine()
+            .open(&file, &video, indices[0], Access::Sequential)
+            .expect("opened");
         for index in indices {
             let found = color(&reader.frame(index).expect("a picture"));
             let near = found

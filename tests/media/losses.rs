@@ -182,10 +182,10 @@ fn a_pause_that_is_stated_as_a_packets_length_is_no_damage() {
         kbps: 128,
         loudness: None,
     };
-    let damaged = engine()
-        .mix(&plan, &[file], &dir.join("mix.m4a"), &mut |_| {})
+    let report = engine()
+        .mix(&plan, None, &[file], &dir.join("mix.m4a"), &mut |_| {})
         .expect("mixed");
-    assert_eq!(damaged, []);
+    assert_eq!(report.damaged, []);
 }
 
 #[test]

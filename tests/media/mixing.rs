@@ -236,7 +236,7 @@ fn normalisation_is_deterministic_and_reports_progress_in_every_pass() {
     let [first, second] = ["a.m4a", "b.m4a"].map(|name| {
         let (file, mut reports) = (dir.path().join(name), Vec::<u64>::new());
         engine()
-            .mix(&plan, &files, &file, &mut |done| reports.push(done))
+            .mix(&plan, None, &files, &file, &mut |done| reports.push(done))
             .unwrap();
         // At least four passes of ten blocks.
         assert!(

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use framelane::composition::time::FrameRate;
 use framelane::media::{
-    EncodeSettings, Frame, JoinSettings, MediaEngine, MixPlan, PixelFormat, Plane,
+    EncodeMode, EncodeSettings, Frame, JoinSettings, MediaEngine, MixPlan, PixelFormat, Plane,
 };
 use framelane::output::{Coding, Container, SoundCodec, VideoCodec};
 
@@ -56,7 +56,9 @@ fn made(dir: &Path, container: Container, coding: Coding, rate: FrameRate) -> Pa
     let cuts = [0..7, 7..16, 16..FRAMES];
     let segments = cuts.into_iter().enumerate().map(|(part, range)| {
         let file = dir.join(format!("part{part}"));
-        let mut sink = engine().encode(&settings, &file).expect("begun");
+        let mut sink = engine()
+            .encode(&settings, &EncodeMode::Plain, &file)
+            .expect("begun");
         for number in range {
             let frame = if coding.takes_planes() {
                 picture(number)
@@ -93,7 +95,9 @@ fn sound(dir: &Path, codec: SoundCodec, samples: u64) -> (PathBuf, u64) {
         kbps: 128,
         loudness: None,
     };
-    engine().mix(&plan, &[], &file, &mut |_| {}).expect("mixed");
+    engine()
+        .mix(&plan, None, &[], &file, &mut |_| {})
+        .expect("mixed");
     (file, samples)
 }
 
@@ -318,7 +322,9 @@ fn a_picture_alone_is_the_one_that_was_drawn() {
             coding,
             ..settings(rate)
         };
-        let mut sink = engine().encode(&settings, &segment).unwrap();
+        let mut sink = engine()
+            .encode(&settings, &EncodeMode::Plain, &segment)
+            .unwrap();
         sink.push(&rgba(5, is_translucent)).unwrap();
         sink.finish().unwrap();
         let file = joined(dir.path(), container, coding, (1, rate), &[segment], None);
@@ -350,7 +356,9 @@ fn an_mp3_has_every_sample_at_every_rate() {
             loudness: None,
         };
         // It is refused with fewer.
-        engine().mix(&plan, &[], &file, &mut |_| {}).expect("mixed");
+        engine()
+            .mix(&plan, None, &[], &file, &mut |_| {})
+            .expect("mixed");
         assert_eq!(probed(&file, "stream=sample_rate"), "48000", "{kbps}");
     }
 }

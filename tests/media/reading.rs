@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use framelane::media::{FrameSource, MediaEngine, MediaError, MediaInfo, PixelFormat, VideoInfo};
+use framelane::media::{
+    Access, FrameSource, MediaEngine, MediaError, MediaInfo, PixelFormat, VideoInfo,
+};
 use framelane::timeline::{Matrix, YuvColor};
 
 use crate::media::engine;
@@ -101,11 +103,15 @@ fn every_frame_of_every_kind_of_clip_decodes_to_its_own_number() {
             (video.width as usize, video.height as usize),
             (WIDTH, HEIGHT)
         );
-        let mut source = engine.open(clip, &video, 0).expect("opened");
+        let mut source = engine
+            .open(clip, &video, 0, Access::Sequential)
+            .expect("opened");
         let seen: Vec<u64> = (0..FRAMES).map(|n| number(&mut *source, n)).collect();
         assert_eq!(seen, (0..FRAMES).collect::<Vec<_>>(), "{clip:?}");
         // The same ones where what follows them is not decoded.
-        let mut source = engine.open_for_single(clip, &video, 40).expect("opened");
+        let mut source = engine
+            .open(clip, &video, 40, Access::Single)
+            .expect("opened");
         for wanted in [40, 41, 3, FRAMES - 1, 0] {
             assert_eq!(number(&mut *source, wanted), wanted, "{clip:?} alone");
             assert!(!source.is_damaged(), "{clip:?} alone: frame {wanted}");
@@ -132,7 +138,9 @@ fn decoding_may_begin_at_any_frame_and_jump_ahead() {
     for clip in &clips {
         let (_, video) = probed(clip);
         for first in (0..FRAMES).step_by(3) {
-            let mut source = engine.open(clip, &video, first).expect("opened");
+            let mut source = engine
+                .open(clip, &video, first, Access::Sequential)
+                .expect("opened");
             let mut index = first;
             for step in [0, 1, 0, 7, 29, 2] {
                 index = (index + step).min(FRAMES - 1);
@@ -213,7 +221,9 @@ fn only_pictures_fit_for_pass_through_are_called_plain() {
             centered_chroma: false,
         };
         assert_eq!(video.color, color, "{name}");
-        let mut source = engine().open(&clip, &video, 0).expect("opened");
+        let mut source = engine()
+            .open(&clip, &video, 0, Access::Sequential)
+            .expect("opened");
         let frame = source.frame(11).expect("a picture");
         assert_eq!(frame.format, PixelFormat::I420(color), "{name}");
         assert_eq!(
@@ -251,7 +261,9 @@ fn rotation_and_stretching_are_known_and_pictures_come_upright() {
         (video.width as usize, video.height as usize),
         (HEIGHT, WIDTH)
     );
-    let mut source = engine().open(&turned, &video, 0).expect("opened");
+    let mut source = engine()
+        .open(&turned, &video, 0, Access::Sequential)
+        .expect("opened");
     let frame = source.frame(5).expect("a picture");
     assert_eq!(
         (frame.width as usize, frame.height as usize),
@@ -279,10 +291,14 @@ fn interlaced_pictures_are_made_progressive_one_a_frame() {
     let clip = numbered_clip(dir.path(), "i.mp4", "25", 20, &["-flags", "+ilme+ildct"]);
     let (_, video) = probed(&clip);
     assert!(!video.plain);
-    let mut source = engine().open(&clip, &video, 0).expect("opened");
+    let mut source = engine()
+        .open(&clip, &video, 0, Access::Sequential)
+        .expect("opened");
     let seen: Vec<u64> = (0..20).map(|n| number(&mut *source, n)).collect();
     assert_eq!(seen, (0..20).collect::<Vec<_>>());
-    let mut source = engine().open_for_single(&clip, &video, 7).expect("opened");
+    let mut source = engine()
+        .open(&clip, &video, 7, Access::Single)
+        .expect("opened");
     assert_eq!([7, 13].map(|n| number(&mut *source, n)), [7, 13]);
 }
 
@@ -336,7 +352,9 @@ fn a_truncated_file_is_used_as_far_as_it_goes() {
     let (_, video) = probed(&cut);
     let readable = video.frames.len();
     assert!((10..60).contains(&readable), "{readable}");
-    let mut source = engine().open(&cut, &video, 0).expect("opened");
+    let mut source = engine()
+        .open(&cut, &video, 0, Access::Sequential)
+        .expect("opened");
     for n in 0..readable - 4 {
         assert_eq!(number(&mut *source, n), n);
     }
@@ -415,7 +433,9 @@ fn a_seek_finds_the_parameter_sets_of_an_earlier_keyframe() {
     ffmpeg(&["-i", clip.to_str().unwrap(), "-c", "copy"], &[], &remuxed);
     let (_, video) = probed(&remuxed);
     for index in [16, 31, 50] {
-        let mut reader = engine().open(&remuxed, &video, index).unwrap();
+        let mut reader = engine()
+            .open(&remuxed, &video, index, Access::Sequential)
+            .unwrap();
         let frame = reader.frame(index).unwrap();
         let luma = &frame.planes[0];
         assert_eq!(number_of(&luma.data, luma.stride, 1), index);
@@ -430,14 +450,14 @@ fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
     ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &file);
     let engine = engine();
     let video = engine.probe(&file).unwrap().video.unwrap();
-    let mut whole = engine.open(&file, &video, 0).unwrap();
+    let mut whole = engine.open(&file, &video, 0, Access::Sequential).unwrap();
     let frames: Vec<_> = (0..240)
         .map(|index| crate::support::footage::samples(&whole.frame(index).unwrap()))
         .collect();
     let is_wrong = |first: &u64| {
         let readers = [
-            engine.open(&file, &video, *first),
-            engine.open_for_single(&file, &video, *first),
+            engine.open(&file, &video, *first, Access::Sequential),
+            engine.open(&file, &video, *first, Access::Single),
         ];
         readers.into_iter().map(Result::unwrap).any(|mut reader| {
             (*first..first + 2).any(|index| {

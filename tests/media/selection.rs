@@ -5,7 +5,8 @@ use std::path::Path;
 use framelane::composition::time::FrameRate;
 use framelane::media::gst::GstEngine;
 use framelane::media::{
-    CodecSelection, EncodeSettings, Frame, FrameSink, MediaEngine, VideoDecoder, VideoEncoder,
+    Access, CodecSelection, EncodeMode, EncodeSettings, Frame, FrameSink, MediaEngine,
+    VideoDecoder, VideoEncoder,
 };
 use framelane::output::VideoCodec;
 use framelane::plan::SegmentClass;
@@ -46,12 +47,13 @@ fn auto_means_crf_with_a_selected_encoder_and_with_its_fallback() {
             sink.push(&frame).unwrap();
             sink.finish().unwrap()
         };
-        let expected = encode(engine.encode(&settings, &file).unwrap());
+        let expected = encode(engine.encode(&settings, &EncodeMode::Plain, &file).unwrap());
         for (class, holds) in [
             (SegmentClass::Photos, vec![]),
             (SegmentClass::Graphics, vec![1]),
         ] {
-            let sink = engine.encode_auto(&settings, class, &holds, &file).unwrap();
+            let mode = EncodeMode::Auto { class, holds };
+            let sink = engine.encode(&settings, &mode, &file).unwrap();
             assert_eq!(encode(sink), expected, "{width}: {class:?}");
         }
     }
@@ -84,7 +86,7 @@ fn unsupported_outputs_use_the_default_encoder() {
         settings.coding.codec = Some(codec);
         let (width, height) = (width as usize, height as usize);
         let frame = planes(&vec![128_u8; width * height * 3 / 2].into(), width, height);
-        let mut sink = engine.encode(&settings, &file).unwrap();
+        let mut sink = engine.encode(&settings, &EncodeMode::Plain, &file).unwrap();
         sink.push(&frame).unwrap();
         sink.push(&frame).unwrap();
         assert_eq!(sink.finish().unwrap().frames, 2);
@@ -98,7 +100,7 @@ fn unsupported_outputs_use_the_default_encoder() {
 fn decode(decoder: VideoDecoder, file: &Path) -> (Vec<u8>, bool) {
     let engine = selecting(VideoEncoder::Software, decoder);
     let video = engine.probe(file).unwrap().video.unwrap();
-    let mut source = engine.open(file, &video, 5).unwrap();
+    let mut source = engine.open(file, &video, 5, Access::Sequential).unwrap();
     let mut luma = Vec::new();
     for index in 5..30 {
         let frame = source.frame(index).unwrap();

@@ -58,7 +58,7 @@ pub(super) fn heard(
     let sound = dir.join("mix.m4a");
     let mut done = 0;
     engine()
-        .mix(&plan, files, &sound, &mut |n| done = n)
+        .mix(&plan, None, files, &sound, &mut |n| done = n)
         .expect("mixed");
     assert_eq!(done, samples);
     let rate = FrameRate::new(30, 1).unwrap();

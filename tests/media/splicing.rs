@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use framelane::composition::time::FrameRate;
-use framelane::media::{Conformance, EncodeSettings, JoinSettings, MediaEngine};
+use framelane::media::{Conformance, EncodeMode, EncodeSettings, JoinSettings, MediaEngine};
 use framelane::output::{Container, VideoCodec};
 use framelane::plan::SegmentClass::{self, Graphics, Photos};
 use framelane_types::FrameRange;
@@ -68,17 +68,14 @@ fn join(directory: &Path, segments: &[Segment], settings: &EncodeSettings) -> (P
                 frames: numbers.len() as u64,
                 ..settings.clone()
             };
-            let conformance = Conformance {
-                avc_config: avc_config.clone(),
-                holds,
+            let mode = match *segment {
+                Auto { class, .. } => EncodeMode::Auto { class, holds },
+                _ => EncodeMode::Conformed(Conformance {
+                    avc_config: avc_config.clone(),
+                    holds,
+                }),
             };
-            let sink = match segment {
-                Auto { class, .. } => {
-                    engine.encode_auto(&settings, *class, &conformance.holds, &file)
-                }
-                _ => engine.encode_conformed(&settings, &conformance, &file),
-            };
-            let mut sink = sink.unwrap();
+            let mut sink = engine.encode(&settings, &mode, &file).unwrap();
             for number in &numbers {
                 sink.push(&picture(*number)).unwrap();
             }

@@ -117,7 +117,13 @@ fn room_noise_at_the_threshold_of_a_duck_is_reported_with_one_that_works() {
             loudness: None,
         };
         engine()
-            .mix_with_report(&plan, &files, &dir.path().join("mix.wav"), &mut |_| {})
+            .mix(
+                &plan,
+                None,
+                &files,
+                &dir.path().join("mix.wav"),
+                &mut |_| {},
+            )
             .unwrap()
             .stuck
             .pop()

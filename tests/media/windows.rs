@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use framelane::media::{FrameSource, MediaEngine};
+use framelane::media::{Access, FrameSource, MediaEngine};
 use framelane::render::planar::PlanarCompositor;
 use framelane::render::{Graph, Picture, video_window};
 use serde_json::{Value, json};
@@ -28,7 +28,7 @@ fn hdr_source(dir: &Path, transfer: &str, filter: &str) -> Box<dyn FrameSource> 
     let arguments = ["-i", clip].into_iter().chain(options.split(' '));
     ffmpeg(&Vec::from_iter(arguments), &[], &file);
     let video = engine().probe(&file).unwrap().video.unwrap();
-    engine().open(&file, &video, 0).unwrap()
+    engine().open(&file, &video, 0, Access::Sequential).unwrap()
 }
 
 /// The lowest PSNR of any plane and backend, and the largest luma error, of a video element with `fields`.

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use framelane::composition::time::FrameRate;
 use framelane::media::container;
 use framelane::media::{
-    EncodeSettings, Frame, JoinSettings, MediaEngine, MediaError, MixPlan, PixelFormat, Plane,
+    Access, EncodeMode, EncodeSettings, Frame, JoinSettings, MediaEngine, MediaError, MixPlan,
+    PixelFormat, Plane,
 };
 use framelane::output::{Coding, Container, SoundCodec, VideoCodec};
 use framelane::timeline::YuvColor;
@@ -64,7 +65,9 @@ fn segment(
     numbers: std::ops::Range<u64>,
 ) -> PathBuf {
     let file = dir.join(name);
-    let mut sink = engine().encode(settings, &file).expect("begun");
+    let mut sink = engine()
+        .encode(settings, &EncodeMode::Plain, &file)
+        .expect("begun");
     let expected = numbers.end - numbers.start;
     for number in numbers {
         sink.push(&picture(number)).expect("pushed");
@@ -118,7 +121,9 @@ fn silence(dir: &Path, samples: u64) -> PathBuf {
         kbps: 128,
         loudness: None,
     };
-    engine().mix(&plan, &[], &out, &mut |_| {}).expect("mixed");
+    engine()
+        .mix(&plan, None, &[], &out, &mut |_| {})
+        .expect("mixed");
     out
 }
 
@@ -200,7 +205,9 @@ fn sliced_threads_give_the_same_bytes_every_time() {
             ..settings(FrameRate::new(30, 1).unwrap())
         };
         let file = dir.path().join("sliced.mp4");
-        let mut sink = engine().encode(&settings, &file).unwrap();
+        let mut sink = engine()
+            .encode(&settings, &EncodeMode::Plain, &file)
+            .unwrap();
         for name in ["footage.mp4", "footage-jpeg.mp4"].repeat(4) {
             let format = PixelFormat::I420(YuvColor::OUTPUT);
             sink.push(&Frame {
@@ -255,8 +262,12 @@ fn sizes_are_those_of_ffmpeg_with_the_same_settings() {
         height: 720,
         ..settings(rate)
     };
-    let mut sink = engine.encode(&settings, &ours).expect("begun");
-    let mut source = engine.open(clip, &video, 0).expect("opened");
+    let mut sink = engine
+        .encode(&settings, &EncodeMode::Plain, &ours)
+        .expect("begun");
+    let mut source = engine
+        .open(clip, &video, 0, Access::Sequential)
+        .expect("opened");
     for n in 0..60 {
         let mut frame = source.frame(n).expect("a picture");
         frame.format = PixelFormat::I420(YuvColor::OUTPUT);
@@ -323,7 +334,9 @@ fn a_full_disk_is_named() {
     let full = dir.path().join("segment.mp4");
     // What the encoder writes to is a device that is always full.
     std::os::unix::fs::symlink("/dev/full", dir.path().join("segment.mp4.muxing")).unwrap();
-    let mut sink = engine().encode(&settings(rate), &full).expect("begun");
+    let mut sink = engine()
+        .encode(&settings(rate), &EncodeMode::Plain, &full)
+        .expect("begun");
     let failed = (0..30)
         .try_for_each(|n| sink.push(&picture(n)))
         .and_then(|()| sink.finish().map(drop));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::super::bitstream::{Entry, SpsCrop, is_disposable};
 use super::super::container::{Codec, Description, Input, Packets, Track};
-use super::super::{Frame, FrameSource, MediaError, Window};
+use super::super::{Access, Frame, FrameSource, MediaError, Window};
 use super::develop::Development;
 use super::opened::{Opened, Pictured, entry};
 use super::packets::{Feeding, Part};
@@ -26,17 +26,6 @@ const EARLIER: usize = 3;
 const FULL_PREROLL: u32 = 2;
 /// Cached windows of the current frame, which several layers may show.
 const MAX_WINDOWS: usize = 2;
-
-/// How the frames of a file are asked for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Access {
-    /// One after another, by a slot.
-    Sequential,
-    /// Each alone and urgently: what follows it is not decoded.
-    Single,
-    /// Urgently, and perhaps those after it later.
-    Stepping,
-}
 
 /// Reads one video file.
 pub(super) struct VideoReader {

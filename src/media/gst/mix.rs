@@ -56,8 +56,15 @@ pub(super) fn mix_window(
     window: &Range<u64>,
     files: &[PathBuf],
     out: &Path,
-    progress: Progress<'_>,
+    report_steps: &mut dyn FnMut(u64),
 ) -> Result<MixReport, MediaError> {
+    let report_steps = RefCell::new(report_steps);
+    let steps = Cell::new(0_u64);
+    let step = |_: u64| {
+        steps.set(steps.get() + 1);
+        report_steps.borrow_mut()(steps.get());
+    };
+    let progress: Progress<'_> = &step;
     let (whole, gain) = match plan.loudness {
         Some(_) => normalize(engine, plan, files, out, progress)?,
         // A part cannot tell whether ducking ever changes.

@@ -41,6 +41,7 @@ mod stream;
 mod thumbnail;
 mod upright;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -48,12 +49,11 @@ use framelane_model::output::{Container, SoundCodec, VideoCodec};
 use framelane_model::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
-use self::decode::Access;
 use self::selected::{SelectedDecoder, SelectedEncoder};
 use super::{
-    CodecSelection, Conformance, DamagedClip, EncodeSettings, EncodedSegment, FrameSink,
-    FrameSource, JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan, MixReport,
-    Report, VideoInfo,
+    Access, CodecSelection, Conformance, DamagedClip, EncodeMode, EncodeSettings, EncodedSegment,
+    FrameSink, FrameSource, JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan,
+    MixReport, Report, VideoInfo,
 };
 
 /// How long nothing may move before a pipeline is given up.
@@ -154,6 +154,69 @@ impl GstEngine {
             .find(|encoder| Some(encoder.row.codec) == settings.coding.codec)
     }
 
+    fn encode_plain(
+        &self,
+        settings: &EncodeSettings,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        if let Some(codec) = settings.coding.codec
+            && matches!(codec.name(), "h264" | "h265")
+            && self.selected(settings).is_none()
+            && self
+                .encoders
+                .iter()
+                .any(|encoder| encoder.plugin != plugins::Plugin::Openh264)
+        {
+            tracing::warn!(
+                "render.encoder lacks {} on this node, encoding in software",
+                codec.name()
+            );
+        }
+        encode::begin(settings, self.selected(settings), &[], file, self.stall)
+    }
+
+    fn encode_conformed(
+        &self,
+        settings: &EncodeSettings,
+        conformance: &Conformance,
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        if let Some(VideoCodec::Vp9 | VideoCodec::Prores) = settings.coding.codec {
+            return encode::begin(settings, None, &conformance.holds, file, self.stall);
+        }
+        // Only x264 can be conformed. Smart copy requires it, and skip frames yield to another encoder.
+        if conformance.avc_config.is_none()
+            && (conformance.holds.is_empty() || self.selected(settings).is_some())
+        {
+            return self.encode_plain(settings, file);
+        }
+        conform::ConformedWriter::create(settings, conformance, None, file, self.stall)
+    }
+
+    fn encode_auto(
+        &self,
+        settings: &EncodeSettings,
+        class: SegmentClass,
+        holds: &[u32],
+        file: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        // Only x264 is tuned for the classes.
+        if self.selected(settings).is_some() {
+            return self.encode_plain(settings, file);
+        }
+        if holds.is_empty() {
+            let configure = |encoder: &_| encoders::h264::auto(encoder, settings, class);
+            let writer =
+                encode::SegmentWriter::configured(settings, None, &configure, file, self.stall)?;
+            return Ok(Box::new(writer));
+        }
+        let conformance = Conformance {
+            avc_config: None,
+            holds: holds.to_vec(),
+        };
+        conform::ConformedWriter::create(settings, &conformance, Some(class), file, self.stall)
+    }
+
     /// The elements that rendering needs and this installation lacks.
     pub fn missing_elements() -> Vec<&'static str> {
         init::missing()
@@ -194,107 +257,30 @@ impl MediaEngine for GstEngine {
         file: &Path,
         _info: &VideoInfo,
         first: u64,
+        access: Access,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
-        let reader = decode::VideoReader::open(
-            file,
-            first,
-            Access::Sequential,
-            self.decoder.clone(),
-            self.stall,
-        )?;
-        Ok(Box::new(reader))
-    }
-
-    fn open_for_single(
-        &self,
-        file: &Path,
-        _info: &VideoInfo,
-        first: u64,
-    ) -> Result<Box<dyn FrameSource>, MediaError> {
-        let reader = decode::VideoReader::open(file, first, Access::Single, None, self.stall)?;
-        Ok(Box::new(reader))
-    }
-
-    fn open_for_stepping(
-        &self,
-        file: &Path,
-        _info: &VideoInfo,
-        first: u64,
-    ) -> Result<Box<dyn FrameSource>, MediaError> {
-        let reader = decode::VideoReader::open(file, first, Access::Stepping, None, self.stall)?;
+        let selected = match access {
+            Access::Sequential => self.decoder.clone(),
+            Access::Single | Access::Stepping => None,
+        };
+        let reader = decode::VideoReader::open(file, first, access, selected, self.stall)?;
         Ok(Box::new(reader))
     }
 
     fn encode(
         &self,
         settings: &EncodeSettings,
+        mode: &EncodeMode,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
-        if let Some(codec) = settings.coding.codec
-            && matches!(codec.name(), "h264" | "h265")
-            && self.selected(settings).is_none()
-            && self
-                .encoders
-                .iter()
-                .any(|encoder| encoder.plugin != plugins::Plugin::Openh264)
-        {
-            tracing::warn!(
-                "render.encoder lacks {} on this node, encoding in software",
-                codec.name()
-            );
+        match mode {
+            EncodeMode::Plain => self.encode_plain(settings, file),
+            EncodeMode::Conformed(conformance) => {
+                self.encode_conformed(settings, conformance, file)
+            }
+            EncodeMode::Auto { class, holds } => self.encode_auto(settings, *class, holds, file),
+            EncodeMode::Image(image) => Ok(Box::new(image_segment::Writer::new(*image, file))),
         }
-        encode::begin(settings, self.selected(settings), &[], file, self.stall)
-    }
-
-    fn encode_conformed(
-        &self,
-        settings: &EncodeSettings,
-        conformance: &Conformance,
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        if let Some(VideoCodec::Vp9 | VideoCodec::Prores) = settings.coding.codec {
-            return encode::begin(settings, None, &conformance.holds, file, self.stall);
-        }
-        // Only x264 can be conformed. Smart copy requires it, and skip frames yield to another encoder.
-        if conformance.avc_config.is_none()
-            && (conformance.holds.is_empty() || self.selected(settings).is_some())
-        {
-            return self.encode(settings, file);
-        }
-        conform::ConformedWriter::create(settings, conformance, None, file, self.stall)
-    }
-
-    fn encode_image(
-        &self,
-        _settings: &EncodeSettings,
-        image: crate::ImageSettings,
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        Ok(Box::new(image_segment::Writer::new(image, file)))
-    }
-
-    fn encode_auto(
-        &self,
-        settings: &EncodeSettings,
-        class: SegmentClass,
-        holds: &[u32],
-        file: &Path,
-    ) -> Result<Box<dyn FrameSink>, MediaError> {
-        // Only x264 is tuned for the classes.
-        if self.selected(settings).is_some() {
-            return self.encode(settings, file);
-        }
-        if holds.is_empty() {
-            let configure = |encoder: &_| encoders::h264::auto(encoder, settings, class);
-            let writer =
-                encode::SegmentWriter::configured(settings, None, &configure, file, self.stall)?;
-            return Ok(Box::new(writer));
-        }
-        let conformance = Conformance {
-            avc_config: None,
-            holds: holds.to_vec(),
-        };
-        conform::ConformedWriter::create(settings, &conformance, Some(class), file, self.stall)
     }
 
     fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {
@@ -336,7 +322,7 @@ impl MediaEngine for GstEngine {
         &self,
         file: &Path,
         spans: &[(i64, i64)],
-    ) -> Result<Vec<std::ops::Range<u64>>, MediaError> {
+    ) -> Result<Vec<Range<u64>>, MediaError> {
         let ranges = excerpt::missing_ranges(file, spans)?;
         // The probe must not find less than it would in the whole file.
         if ranges.is_empty() && self.probe(file)?.refusal.is_some() {
@@ -350,32 +336,15 @@ impl MediaEngine for GstEngine {
     fn mix(
         &self,
         plan: &MixPlan,
-        files: &[PathBuf],
-        out: &Path,
-        progress: &mut dyn FnMut(u64),
-    ) -> Result<Vec<DamagedClip>, MediaError> {
-        Ok(self.mix_with_report(plan, files, out, progress)?.damaged)
-    }
-
-    fn mix_with_report(
-        &self,
-        plan: &MixPlan,
+        window: Option<Range<u64>>,
         files: &[PathBuf],
         out: &Path,
         progress: &mut dyn FnMut(u64),
     ) -> Result<MixReport, MediaError> {
-        mix::mix(self, plan, files, out, progress)
-    }
-
-    fn mix_window(
-        &self,
-        plan: &MixPlan,
-        window: &std::ops::Range<u64>,
-        files: &[PathBuf],
-        out: &Path,
-        progress: crate::chunks::Progress<'_>,
-    ) -> Result<MixReport, MediaError> {
-        mix::mix_window(self, plan, window, files, out, progress)
+        match window {
+            Some(window) => mix::mix_window(self, plan, &window, files, out, progress),
+            None => mix::mix(self, plan, files, out, progress),
+        }
     }
 
     fn audio_chunks(&self) -> Result<&dyn crate::chunks::ChunkEngine, MediaError> {
@@ -409,16 +378,6 @@ impl MediaEngine for GstEngine {
         container: Container,
         segments: &[PathBuf],
         ranges: &[FrameRange],
-    ) -> Result<Option<Vec<u8>>, MediaError> {
-        self.thumbnail_at(joined, container, segments, ranges, None)
-    }
-
-    fn thumbnail_at(
-        &self,
-        joined: &Path,
-        container: Container,
-        segments: &[PathBuf],
-        ranges: &[FrameRange],
         frame: Option<u64>,
     ) -> Result<Option<Vec<u8>>, MediaError> {
         if matches!(container, Container::Png | Container::Jpg)
@@ -444,17 +403,6 @@ impl MediaEngine for GstEngine {
 
     fn selected_codecs(&self) -> Option<&dyn crate::SelectedCodecs> {
         Some(self)
-    }
-
-    fn software_fallbacks(&self, encoder: crate::VideoEncoder) -> Vec<VideoCodec> {
-        let codecs = encoders::selected(encoder).iter().map(|row| row.codec);
-        codecs
-            .filter(|codec| {
-                self.encoders
-                    .iter()
-                    .all(|loaded| loaded.row.codec != *codec)
-            })
-            .collect()
     }
 
     fn missing_encoders(&self) -> Vec<&'static str> {

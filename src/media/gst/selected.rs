@@ -376,7 +376,7 @@ mod tests {
 
     #[test]
     fn a_codec_that_the_device_lacks_is_left_to_software() {
-        use crate::MediaEngine as _;
+        use crate::SelectedCodecs as _;
 
         let mut engine = crate::gst::GstEngine::new().unwrap();
         // This plugin stands in for a device without H.265.

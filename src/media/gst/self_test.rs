@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use framelane_model::output::VideoCodec;
 
-use super::decode::{Access, VideoReader};
+use super::decode::VideoReader;
 use super::opened::Opened;
 use super::pictures::Decoded;
-use super::{GstEngine, property};
-use crate::{CodecUse, FrameSource as _, MediaEngine, MediaError, SelectedCodecs};
+use super::{GstEngine, encoders, property};
+use crate::{
+    Access, CodecUse, FrameSource as _, MediaEngine, MediaError, SelectedCodecs, VideoEncoder,
+};
 
 impl SelectedCodecs for GstEngine {
     fn without(&self, uses: &[CodecUse]) -> Arc<dyn MediaEngine> {
@@ -22,6 +24,17 @@ impl SelectedCodecs for GstEngine {
             decoder.factories.retain(|(usage, _)| !uses.contains(usage));
         }
         Arc::new(engine)
+    }
+
+    fn software_fallbacks(&self, encoder: VideoEncoder) -> Vec<VideoCodec> {
+        let codecs = encoders::selected(encoder).iter().map(|row| row.codec);
+        codecs
+            .filter(|codec| {
+                self.encoders
+                    .iter()
+                    .all(|loaded| loaded.row.codec != *codec)
+            })
+            .collect()
     }
 
     fn decoder_mismatch(&self, file: &Path) -> Result<Option<String>, MediaError> {

@@ -56,7 +56,7 @@ pub(super) fn run(
         .with_context(|| format!("the H264 self-test of {encoder} with {decoder} failed"))?;
 
     let mut fallbacks: Vec<Fallback> = Vec::new();
-    let lacking = engine.software_fallbacks(codecs.encoder);
+    let lacking = selected.software_fallbacks(codecs.encoder);
     for (codec, usage) in [
         (VideoCodec::H264, CodecUse::EncodeH264),
         (VideoCodec::H265, CodecUse::EncodeH265),

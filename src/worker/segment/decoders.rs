@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::DecoderCache;
-use crate::media::{Frame, FrameSource, MediaEngine, MediaError, Window};
+use crate::media::{Access, Frame, FrameSource, MediaEngine, MediaError, Window};
 use crate::order::FetchedSource;
 use crate::render::image::Animation;
 use crate::timeline::MediaInfo;
@@ -29,13 +29,6 @@ pub(super) struct Decoders {
     released: Vec<Open>,
     /// Mono audio by source, track and block number; the latest is last.
     blocks: Vec<((usize, usize, u64), Vec<f32>)>,
-}
-
-/// Which of the media engine's functions opens a decoder.
-enum Access {
-    Sequential,
-    Single,
-    Stepping,
 }
 
 /// What a decoder is for.
@@ -211,11 +204,7 @@ impl Decoders {
         if !info.has_video_codec() {
             return Ok(Box::new(Animation::open(file, self.max_pixels, index)?));
         }
-        match self.access {
-            Access::Sequential => self.engine.open(file, video, index),
-            Access::Single => self.engine.open_for_single(file, video, index),
-            Access::Stepping => self.engine.open_for_stepping(file, video, index),
-        }
+        self.engine.open(file, video, index, self.access)
     }
 
     /// Fills `out` with the mono samples of a source's audio track, from sample `from` on.
@@ -241,7 +230,8 @@ impl Decoders {
                         .ok_or_else(|| MediaError::Invalid("no audio track".to_owned()))?;
                     let mut stereo = vec![[0.0; 2]; BLOCK];
                     self.engine
-                        .read_audio(file, track, key.2 * BLOCK as u64, &mut stereo)?;
+                        .open_audio(file, track, key.2 * BLOCK as u64)?
+                        .read(&mut stereo)?;
                     crate::media::sound::mono(&stereo).collect()
                 };
             let (now, rest) = out.split_at_mut((BLOCK - offset).min(out.len()));

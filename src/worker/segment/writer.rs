@@ -11,8 +11,8 @@ use crate::child::Run;
 use crate::failure;
 use crate::frames::FrameDigests;
 use crate::media::{
-    Conformance, EncodedSegment, Frame, FrameSink, ImageSettings, MediaEngine, MediaError,
-    PixelFormat, YuvColor,
+    Access, Conformance, EncodeMode, EncodedSegment, Frame, FrameSink, ImageSettings, MediaEngine,
+    MediaError, PixelFormat, YuvColor,
 };
 use crate::plan::{Copied, Plan, SegmentAnalysis, SegmentClass};
 
@@ -62,7 +62,9 @@ impl Writer<'_> {
             .get(copied.source)
             .and_then(|source| source.info.video.as_ref());
         let video = video.ok_or_else(|| MediaError::Engine("a copy has no video".into()))?;
-        let mut decoder = self.engine.open(source, video, copied.frames.start)?;
+        let mut decoder =
+            self.engine
+                .open(source, video, copied.frames.start, Access::Sequential)?;
         let mut sink = self.sink(None, Vec::new())?;
         for index in copied.frames.start..copied.frames.end {
             let mut frame = decoder.frame(index)?;
@@ -124,18 +126,15 @@ impl Writer<'_> {
         holds: Vec<u32>,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
         let settings = encode_settings(self.plan, self.range);
-        if let Some(image) = self.image {
-            return self.engine.encode_image(&settings, image, self.file);
-        }
-        if let Some(class) = class {
-            return self.engine.encode_auto(&settings, class, &holds, self.file);
-        }
-        let conformance = Conformance {
-            avc_config: self.plan.reuse.avc_config.clone(),
-            holds,
+        let mode = match (self.image, class) {
+            (Some(image), _) => EncodeMode::Image(image),
+            (None, Some(class)) => EncodeMode::Auto { class, holds },
+            (None, None) => EncodeMode::Conformed(Conformance {
+                avc_config: self.plan.reuse.avc_config.clone(),
+                holds,
+            }),
         };
-        self.engine
-            .encode_conformed(&settings, &conformance, self.file)
+        self.engine.encode(&settings, &mode, self.file)
     }
 
     fn complete(

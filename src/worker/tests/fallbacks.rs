@@ -1,11 +1,17 @@
 //! Segments whose shortcut fails, with the real encoder.
 
+use std::ops::Range;
+
+use cluster::model::FrameRange;
+
 use super::*;
 use crate::media::gst::GstEngine;
 use crate::media::{
-    Conformance, DamagedClip, EncodeSettings, EncodedSegment, Frame, FrameSink, FrameSource,
-    JoinSettings, MediaEngine, MediaError, MediaInfo, MixPlan, VideoInfo,
+    Access, EncodeMode, EncodeSettings, EncodedSegment, Frame, FrameSink, FrameSource,
+    JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan, MixReport, Report,
+    VideoInfo,
 };
+use crate::output::Container;
 
 /// It cannot copy, and fails on repeats.
 struct WithoutShortcuts(Arc<dyn MediaEngine>);
@@ -27,38 +33,51 @@ impl MediaEngine for WithoutShortcuts {
         self.0.probe(file)
     }
 
+    fn report(&self, file: &Path, info: &MediaInfo) -> Result<Report, MediaError> {
+        self.0.report(file, info)
+    }
+
+    fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {
+        self.0.keyframes(file)
+    }
+
     fn open(
         &self,
         file: &Path,
         info: &VideoInfo,
         first: u64,
+        access: Access,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
-        self.0.open(file, info, first)
+        self.0.open(file, info, first, access)
     }
 
-    fn encode(&self, _: &EncodeSettings, _: &Path) -> Result<Box<dyn FrameSink>, MediaError> {
-        unreachable!()
-    }
-
-    fn encode_conformed(
+    fn encode(
         &self,
         settings: &EncodeSettings,
-        conformance: &Conformance,
+        mode: &EncodeMode,
         file: &Path,
     ) -> Result<Box<dyn FrameSink>, MediaError> {
+        let EncodeMode::Conformed(conformance) = mode else {
+            unreachable!()
+        };
         if conformance.holds.is_empty() {
-            return self.0.encode_conformed(settings, conformance, file);
+            return self.0.encode(settings, mode, file);
         }
         Ok(Box::new(FailingSink))
+    }
+
+    fn copy_audio(&self, _: &Path, _: &MixClip, _: u64, _: &Path) -> Result<bool, MediaError> {
+        unreachable!()
     }
 
     fn mix(
         &self,
         _: &MixPlan,
+        _: Option<Range<u64>>,
         _: &[PathBuf],
         _: &Path,
         _: &mut dyn FnMut(u64),
-    ) -> Result<Vec<DamagedClip>, MediaError> {
+    ) -> Result<MixReport, MediaError> {
         unreachable!()
     }
 
@@ -69,6 +88,17 @@ impl MediaEngine for WithoutShortcuts {
         _: &JoinSettings,
         _: &Path,
     ) -> Result<(), MediaError> {
+        unreachable!()
+    }
+
+    fn thumbnail(
+        &self,
+        _: &Path,
+        _: Container,
+        _: &[PathBuf],
+        _: &[FrameRange],
+        _: Option<u64>,
+    ) -> Result<Option<Vec<u8>>, MediaError> {
         unreachable!()
     }
 

@@ -1,17 +1,20 @@
 //! How many frames a run decodes.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use cluster::model::FrameRange;
 use serde_json::{Value, json};
 
 use super::paint_with;
 use crate::media::synthetic::{SyntheticEngine, index_of};
 use crate::media::{
-    DamagedClip, EncodeSettings, Frame, FrameSink, FrameSource, JoinSettings, MediaEngine,
-    MediaError, MediaInfo, MixPlan, VideoInfo,
+    Access, EncodeMode, EncodeSettings, Frame, FrameSink, FrameSource, JoinSettings, MediaEngine,
+    MediaError, MediaInfo, MixClip, MixPlan, MixReport, Report, VideoInfo,
 };
+use crate::output::Container;
 
 /// Counts the decoded frames of sources whose only keyframe is the first.
 #[derive(Debug, Default)]
@@ -37,30 +40,49 @@ impl MediaEngine for CountingEngine {
         SyntheticEngine.probe(file)
     }
 
+    fn report(&self, file: &Path, info: &MediaInfo) -> Result<Report, MediaError> {
+        SyntheticEngine.report(file, info)
+    }
+
+    fn keyframes(&self, file: &Path) -> Result<Vec<u64>, MediaError> {
+        SyntheticEngine.keyframes(file)
+    }
+
     fn open(
         &self,
         file: &Path,
         info: &VideoInfo,
         first: u64,
+        access: Access,
     ) -> Result<Box<dyn FrameSource>, MediaError> {
         Ok(Box::new(CountingSource {
-            source: SyntheticEngine.open(file, info, first)?,
+            source: SyntheticEngine.open(file, info, first, access)?,
             next: 0,
             decoded: Arc::clone(&self.0),
         }))
     }
 
-    fn encode(&self, _: &EncodeSettings, _: &Path) -> Result<Box<dyn FrameSink>, MediaError> {
+    fn encode(
+        &self,
+        _: &EncodeSettings,
+        _: &EncodeMode,
+        _: &Path,
+    ) -> Result<Box<dyn FrameSink>, MediaError> {
+        unreachable!()
+    }
+
+    fn copy_audio(&self, _: &Path, _: &MixClip, _: u64, _: &Path) -> Result<bool, MediaError> {
         unreachable!()
     }
 
     fn mix(
         &self,
         _: &MixPlan,
+        _: Option<Range<u64>>,
         _: &[PathBuf],
         _: &Path,
         _: &mut dyn FnMut(u64),
-    ) -> Result<Vec<DamagedClip>, MediaError> {
+    ) -> Result<MixReport, MediaError> {
         unreachable!()
     }
 
@@ -71,6 +93,17 @@ impl MediaEngine for CountingEngine {
         _: &JoinSettings,
         _: &Path,
     ) -> Result<(), MediaError> {
+        unreachable!()
+    }
+
+    fn thumbnail(
+        &self,
+        _: &Path,
+        _: Container,
+        _: &[PathBuf],
+        _: &[FrameRange],
+        _: Option<u64>,
+    ) -> Result<Option<Vec<u8>>, MediaError> {
         unreachable!()
     }
 
