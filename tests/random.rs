@@ -310,9 +310,8 @@ fn check_planar(
     pictures: &[Picture],
 ) -> Result<(), String> {
     let graph = Graph::whole(scene, pictures);
-    let draw = |planar: &mut PlanarCompositor| {
-        samples(&planar.draw(&graph, pictures, None).unwrap().unwrap().1)
-    };
+    let draw =
+        |planar: &mut PlanarCompositor| samples(&planar.draw(&graph, pictures).unwrap().unwrap().1);
     let cold = with_baseline(|| draw(&mut PlanarCompositor::new(0)));
     if draw(warm) != cold || draw(warm) != cold {
         return Err("caches or the instruction set change the planes".to_owned());

@@ -27,7 +27,7 @@ fn check(path: Path, elements: &[Value], transitions: &[Value]) -> f64 {
     let graph = Graph::whole(&scene, &pictures);
     let on_cpu = || {
         PlanarCompositor::new(0)
-            .draw(&graph, &pictures, None)
+            .draw(&graph, &pictures)
             .unwrap()
             .unwrap()
     };
@@ -40,16 +40,6 @@ fn check(path: Path, elements: &[Value], transitions: &[Value]) -> f64 {
     let mut frames = vec![("CPU", frame)];
     on_gpu(true, |gpu| {
         frames.push(("GPU", gpu.draw_i420(&graph, &pictures).unwrap()));
-        let mixed = PlanarCompositor::new(0).draw(
-            &graph,
-            &pictures,
-            Some(&mut |part| gpu.draw(part, &pictures)),
-        );
-        frames.extend(
-            mixed
-                .unwrap()
-                .map(|(_, frame)| ("planes beside a GPU", frame)),
-        );
     });
     let expected = samples(&reference::draw_i420(&scene, &pictures).unwrap());
     let luma_errors = frames.iter().map(|(backend, frame)| {
@@ -183,7 +173,7 @@ fn nv12_gives_the_samples_of_i420_at_odd_sizes_and_with_padded_rows() {
     }
     let graph = Graph::whole(&scene, &i420);
     let [expected, actual] = [&i420, &nv12].map(|pictures| {
-        let drawn = PlanarCompositor::new(0).draw(&graph, pictures, None);
+        let drawn = PlanarCompositor::new(0).draw(&graph, pictures);
         samples(&drawn.unwrap().unwrap().1)
     });
     assert!(actual == expected, "on the CPU");

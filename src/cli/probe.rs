@@ -13,6 +13,7 @@ use super::api::Api;
 use super::private::{Private, with_server};
 use crate::media::{MediaEngine, PictureReport, Report, TrackReport};
 use crate::render::image;
+use crate::render::text::TextEngine;
 
 /// Time between two questions about a probe that takes long.
 const ASK_EVERY: Duration = Duration::from_millis(500);
@@ -62,7 +63,7 @@ fn local(file: &Path, flags: &ConfigFlags) -> anyhow::Result<Report> {
         opened.take(HEAD as u64).read_to_end(&mut head)?;
     }
     if image::is_image(&head) && !image::has_video_codec(file) {
-        let info = image::probe_image(file, settings.limits.pixels)?;
+        let info = image::probe_image(file, settings.limits.pixels, &TextEngine::new())?;
         return Ok(Report::of(&info));
     }
     let engine = engine(settings.limits.pixels)?;

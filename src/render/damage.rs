@@ -1,19 +1,11 @@
 //! Which pixels layers can touch, so that the rest of a frame need not be drawn. No drawing.
 
+use super::PixelRect;
 use super::yuv::even;
-use super::{Graph, PixelRect};
 
-/// The rectangle that the draws of `graph`, which are of a whole canvas, can change, grown so that it begins at
-/// even coordinates and holds every chroma sample they reach. It ends at the canvas's edge at the latest,
-/// even if that is odd. None: nothing is visible.
-#[must_use]
-pub fn touched(graph: &Graph) -> Option<PixelRect> {
-    let PixelRect { width, height, .. } = graph.region;
-    let bounds = graph.draws.iter().map(|draw| draw.bounds);
-    let touched = bounds.reduce(PixelRect::union)?;
-    Some(grown(touched, width, height))
-}
-
+/// `rect` on a canvas, grown so that it begins at even coordinates and holds every chroma sample that it reaches. It
+/// ends at the canvas's edge at the latest, even if that is odd.
+///
 /// Chroma sample *i* reads luma columns 2i − 1 to 2i + 1: the pair right of an even edge is
 /// reached too. Rows are paired without overlap.
 pub(crate) fn grown(rect: PixelRect, width: u32, height: u32) -> PixelRect {
@@ -32,9 +24,9 @@ pub(crate) fn grown(rect: PixelRect, width: u32, height: u32) -> PixelRect {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Picture;
     use crate::pixels::{index, rgba_frame};
     use crate::testing::{layer, scene, shift};
+    use crate::{Graph, Picture};
     use framelane_model::scene::Layer;
 
     fn at(x: f64, y: f64, width: u32, height: u32) -> (Layer, Picture) {
@@ -46,7 +38,8 @@ mod tests {
 
     fn touched(layer: Layer, picture: Picture) -> Option<PixelRect> {
         let scene = scene((20, 10), vec![layer]);
-        super::touched(&Graph::whole(&scene, &[picture]))
+        let graph = Graph::whole(&scene, &[picture]);
+        Some(grown(graph.draws.first()?.bounds, 20, 10))
     }
 
     #[test]

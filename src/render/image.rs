@@ -40,20 +40,12 @@ pub(crate) use reduce::{Level, MIN_DENSITY, SMALL_IMAGE};
 const BYTES_A_PIXEL: u64 = 16;
 
 /// Reads a picture file's header: container, size as shown (EXIF orientation applied), and when each picture of
-/// an animation is shown.
+/// an animation is shown. `text` has the fonts for an SVG's text.
 ///
 /// # Errors
 /// [`RenderError::Picture`] when it is no picture that can be shown, [`RenderError::Limit`]
 /// when it has more than `max_pixels`.
-pub fn probe_image(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderError> {
-    probe_image_with_fonts(file, max_pixels, &TextEngine::new())
-}
-
-/// As [`probe_image`], with the fonts of `text` for an SVG's text.
-///
-/// # Errors
-/// As [`probe_image`].
-pub fn probe_image_with_fonts(
+pub fn probe_image(
     file: &Path,
     max_pixels: u64,
     text: &TextEngine,
@@ -238,16 +230,11 @@ pub fn is_image(bytes: &[u8]) -> bool {
         || file_kind::is_svg(bytes)
 }
 
-/// Draws a vector picture, `size` pixels large.
+/// Draws a vector picture, `size` pixels large, with the fonts of `text`.
 ///
 /// # Errors
 /// As [`probe_image`]; also when drawing it would take too long.
-pub fn draw_vector(file: &Path, size: (u32, u32), max_pixels: u64) -> Result<Frame, RenderError> {
-    draw_svg(file, size, max_pixels, &TextEngine::new())
-}
-
-/// As [`draw_vector`], with the fonts of `text`.
-pub(crate) fn draw_svg(
+pub fn draw_svg(
     file: &Path,
     size: (u32, u32),
     max_pixels: u64,

@@ -7,7 +7,7 @@ mod backend;
 mod cache;
 pub mod change;
 pub mod cpu;
-pub mod damage;
+mod damage;
 pub mod geometry;
 #[cfg(feature = "gpu")]
 pub mod gpu;

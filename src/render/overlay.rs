@@ -13,9 +13,8 @@ use shaders::programs::planes::cpu::{
 };
 
 use self::seams::Seams;
+use super::PixelRect;
 use super::pixels::{index, row};
-use super::{PixelRect, RenderError};
-use crate::cpu::frames::Bitmap;
 
 /// A premultiplied RGBA region made ready for blending into frames of one format.
 #[derive(Debug, Clone)]
@@ -217,54 +216,6 @@ impl PreparedOverlay {
             }
         }
     }
-
-    /// Prepares `overlay`, whose top left pixel lies at the even position (`at.x`, `at.y`), for
-    /// I420 frames in [`YuvColor::OUTPUT`]. An odd last column or row is doubled: it lies at an
-    /// odd canvas's edge, whose output is padded the same way.
-    ///
-    /// # Errors
-    /// [`RenderError::Picture`] when the frame is not RGBA of `at`'s size or lies oddly.
-    pub fn for_planes(overlay: &Frame, at: PixelRect) -> Result<Self, RenderError> {
-        check(overlay, at, 2)?;
-        Ok(Self::from_rows(Bitmap::new(overlay.clone()).all_rows(), at))
-    }
-
-    /// Prepares `overlay`, whose top left pixel lies at (`at.x`, `at.y`), for premultiplied RGBA frames.
-    ///
-    /// # Errors
-    /// [`RenderError::Picture`] when the frame is not RGBA of `at`'s size.
-    pub fn for_rgba(overlay: &Frame, at: PixelRect) -> Result<Self, RenderError> {
-        check(overlay, at, 1)?;
-        let stride = index(at.width) * 4;
-        let pixels =
-            (0..at.height).flat_map(|y| row(&overlay.planes[0], y, stride).as_chunks::<4>().0);
-        let data = pixels.flat_map(|pixel| [pixel[3]; 4]).collect();
-        Ok(Self {
-            at,
-            color: overlay.clone(),
-            alpha: vec![Plane { data, stride }],
-        })
-    }
-
-    /// Blends the overlay into a copy of `base`, a frame of the format that it was prepared for.
-    ///
-    /// # Errors
-    /// [`RenderError::Picture`] when the base is of another format or too small.
-    pub fn apply(&self, base: &Frame) -> Result<Frame, RenderError> {
-        let fits = base.format == self.color.format
-            && self.at.x + self.at.width <= base.width
-            && self.at.y + self.at.height <= base.height
-            && super::pixels::is_whole(base);
-        if !fits {
-            return Err(RenderError::Picture(format!(
-                "an overlay at {:?} does not fit a base of {}×{} in {:?}",
-                self.at, base.width, base.height, base.format
-            )));
-        }
-        let mut canvas = Canvas::of(base.clone());
-        canvas.blend(self, 1.0);
-        Ok(canvas.finish())
-    }
 }
 
 #[inline(always)]
@@ -273,24 +224,6 @@ fn replace(samples: &mut [u8], old: f32, new: &[u8], shares: &[u8]) {
         let share = f32::from(*share) * (1.0 / 255.0);
         *sample = to_code(f32::from(*sample) + (f32::from(*new) - old) * share);
     }
-}
-
-/// Whether `overlay` is a picture of `at`'s size, whose place is a multiple of `step` pixels.
-fn check(overlay: &Frame, at: PixelRect, step: u32) -> Result<(), RenderError> {
-    let fits = overlay.format == PixelFormat::Rgba
-        && (overlay.width, overlay.height) == (at.width, at.height)
-        && at.x.is_multiple_of(step)
-        && at.y.is_multiple_of(step)
-        && at.width > 0
-        && at.height > 0
-        && super::pixels::is_whole(overlay);
-    if fits {
-        return Ok(());
-    }
-    Err(RenderError::Picture(format!(
-        "invalid position {at:?} for a {}×{} overlay",
-        overlay.width, overlay.height
-    )))
 }
 
 /// `rect` in the bytes and rows of plane `n`.
@@ -448,6 +381,7 @@ impl Canvas {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cpu::frames::Bitmap;
     use crate::pixels::{i420_frame, rgba_frame};
     use crate::yuv::i420_from_rgba;
 
@@ -474,11 +408,21 @@ mod tests {
         }
     }
 
+    fn for_planes(overlay: &Frame, at: PixelRect) -> PreparedOverlay {
+        PreparedOverlay::from_rows(Bitmap::new(overlay.clone()).all_rows(), at)
+    }
+
+    fn blend_over(base: Frame, overlay: &PreparedOverlay) -> Frame {
+        let mut canvas = Canvas::of(base);
+        canvas.blend(overlay, 1.0);
+        canvas.finish()
+    }
+
     #[test]
     fn a_transparent_overlay_changes_no_byte() {
         let overlay = rgba_frame(8, 4, vec![0; 8 * 4 * 4]);
-        let prepared = PreparedOverlay::for_planes(&overlay, at(4, 2, 8, 4)).unwrap();
-        let result = prepared.apply(&base()).unwrap();
+        let prepared = for_planes(&overlay, at(4, 2, 8, 4));
+        let result = blend_over(base(), &prepared);
         for (got, want) in result.planes.iter().zip(&base().planes) {
             assert_eq!(got.data, want.data);
         }
@@ -491,8 +435,8 @@ mod tests {
             .map(|value| u8::try_from(value).unwrap())
             .collect();
         let overlay = rgba_frame(16, 8, pixels);
-        let prepared = PreparedOverlay::for_planes(&overlay, at(0, 0, 16, 8)).unwrap();
-        let result = prepared.apply(&base()).unwrap();
+        let prepared = for_planes(&overlay, at(0, 0, 16, 8));
+        let result = blend_over(base(), &prepared);
         for (got, want) in result.planes.iter().zip(&i420_from_rgba(&overlay).planes) {
             assert_eq!(got.data, want.data);
         }
@@ -501,8 +445,8 @@ mod tests {
     #[test]
     fn only_the_touched_rectangle_changes() {
         let overlay = rgba_frame(4, 2, [120, 60, 0, 128].repeat(8));
-        let prepared = PreparedOverlay::for_planes(&overlay, at(6, 4, 4, 2)).unwrap();
-        let (before, after) = (base(), prepared.apply(&base()).unwrap());
+        let prepared = for_planes(&overlay, at(6, 4, 4, 2));
+        let (before, after) = (base(), blend_over(base(), &prepared));
         for y in 0..8 {
             for x in 0..16 {
                 let inside = (6..10).contains(&x) && (4..6).contains(&y);
@@ -523,21 +467,18 @@ mod tests {
     fn rgba_is_blended_as_it_is() {
         let base = rgba_frame(4, 2, [200, 100, 50, 255].repeat(8));
         let overlay = rgba_frame(2, 1, vec![60, 30, 0, 128, 0, 0, 0, 0]);
-        let prepared = PreparedOverlay::for_rgba(&overlay, at(1, 1, 2, 1)).unwrap();
-        let blended = prepared.apply(&base).unwrap();
+        let prepared = PreparedOverlay {
+            at: at(1, 1, 2, 1),
+            color: overlay,
+            alpha: vec![Plane {
+                data: vec![128_u8, 128, 128, 128, 0, 0, 0, 0].into(),
+                stride: 8,
+            }],
+        };
+        let blended = blend_over(base.clone(), &prepared);
         let mut want = base.planes[0].data.to_vec();
         // 200, 100 and 50 by 127/255, and what lies over them.
         want[20..24].copy_from_slice(&[160, 80, 25, 255]);
         assert_eq!(blended.planes[0].data[..], want);
-        assert!(prepared.apply(&self::base()).is_err(), "of another format");
-    }
-
-    #[test]
-    fn what_does_not_fit_is_refused() {
-        let overlay = rgba_frame(4, 2, vec![0; 32]);
-        assert!(PreparedOverlay::for_planes(&overlay, at(1, 0, 4, 2)).is_err());
-        assert!(PreparedOverlay::for_planes(&overlay, at(0, 0, 6, 2)).is_err());
-        let prepared = PreparedOverlay::for_planes(&overlay, at(14, 0, 4, 2)).unwrap();
-        assert!(prepared.apply(&base()).is_err());
     }
 }

@@ -107,7 +107,7 @@ fn stages(
             .map(|layer| stage.picture(&scene, layer, |_| Ok(decoded.clone())));
         let layers = layers.collect::<Result<Vec<_>, RenderError>>()?;
         let graph = Graph::whole(&scene, &layers);
-        if has_gpu || planar.draw(&graph, &layers, None)?.is_none() {
+        if has_gpu || planar.draw(&graph, &layers)?.is_none() {
             tools.compositor()?.draw_i420(&graph, &layers)?;
         }
         Ok(())

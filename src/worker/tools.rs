@@ -277,7 +277,7 @@ impl Tools {
             return info.map_err(|error| failure::of_media(&error, Some(path)));
         }
         let text = TextEngine::with(&self.fonts);
-        crate::render::image::probe_image_with_fonts(file, self.settings.pixels, &text)
+        crate::render::image::probe_image(file, self.settings.pixels, &text)
             .map_err(|error| failure::of_render(&error, Some(path)))
     }
 }

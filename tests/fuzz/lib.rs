@@ -12,7 +12,7 @@ mod seeded;
 use std::sync::LazyLock;
 
 use framelane_media::bitstream;
-use framelane_media::bitstream::avc::{IdrFrames, ParameterSets, Rewriter};
+use framelane_media::bitstream::avc::{BT709, IdrFrames, ParameterSets, Rewriter};
 use framelane_media::container::{self, Codec, Input, Packets, TrackKind};
 use framelane_media::presentation::{origin, present};
 use framelane_media::sound::{entry, pieces};
@@ -83,16 +83,16 @@ pub fn slices(bytes: &[u8]) {
     let (Some(from), Some(to), Some(rate)) = (sets(), sets(), FrameRate::new(30, 1)) else {
         return;
     };
-    drop((to.x264_options(), to.output_config(rate)));
+    drop((to.x264_options(), to.output_config(rate, BT709)));
     let Ok(mut rewriter) = Rewriter::new(&from, &to, 2) else {
         return;
     };
     // What the rewriter writes must be valid under the target's sets.
     let output = to
-        .output_config(rate)
+        .output_config(rate, BT709)
         .and_then(|config| ParameterSets::parse(&Codec::H264, &config, &[]));
     let mut idr_frames = to
-        .output_config(rate)
+        .output_config(rate, BT709)
         .ok()
         .and_then(|config| IdrFrames::new(&config));
     for packet in parts.take(PACKETS) {
@@ -177,7 +177,7 @@ pub fn animations(bytes: &[u8]) {
     if file.write_all(bytes).is_err() {
         return;
     }
-    drop(probe_image(file.path(), 1 << 16));
+    drop(probe_image(file.path(), 1 << 16, &TextEngine::new()));
     for first in [0, 3] {
         if let Ok(mut animation) = Animation::open(file.path(), 1 << 16, first) {
             for frame in first..first + 4 {
@@ -189,17 +189,14 @@ pub fn animations(bytes: &[u8]) {
 
 /// Vector drawings, at two sizes.
 pub fn drawings(bytes: &[u8]) {
+    use framelane_render::image::draw_svg;
     use std::io::Write as _;
     let Ok(mut file) = tempfile::NamedTempFile::new() else {
         return;
     };
     if file.write_all(bytes).is_ok() {
         for size in [(16, 16), (200, 90)] {
-            drop(framelane_render::image::draw_vector(
-                file.path(),
-                size,
-                1 << 16,
-            ));
+            drop(draw_svg(file.path(), size, 1 << 16, &TextEngine::new()));
         }
     }
 }

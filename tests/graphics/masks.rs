@@ -114,7 +114,7 @@ fn every_mode_is_within_two_levels_of_its_formula() {
                 );
             });
             let (_, planes) = PlanarCompositor::new(0)
-                .draw(&graph, &pictures, None)
+                .draw(&graph, &pictures)
                 .unwrap()
                 .unwrap();
             let lumas = expected
@@ -160,9 +160,8 @@ fn cached_mattes_give_the_bytes_of_a_first_frame() {
             let (scene, pictures) = staged_at(&over("teal", masked(element, mask, mode)), index);
             let graph = Graph::whole(&scene, &pictures);
             assert!(is_faster_on_cpu(&graph, &pictures));
-            let [cached, plain] = [&mut warm, &mut PlanarCompositor::new(0)].map(|compositor| {
-                samples(&compositor.draw(&graph, &pictures, None).unwrap().unwrap().1)
-            });
+            let [cached, plain] = [&mut warm, &mut PlanarCompositor::new(0)]
+                .map(|compositor| samples(&compositor.draw(&graph, &pictures).unwrap().unwrap().1));
             assert!(cached == plain, "{mode}, frame {index}");
         }
     }
@@ -186,7 +185,7 @@ fn a_fully_hidden_element_changes_no_sample() {
         let (scene, pictures) = staged_at(&over("teal", composition.clone()), 0);
         let graph = Graph::whole(&scene, &pictures);
         let (_, planes) = PlanarCompositor::new(0)
-            .draw(&graph, &pictures, None)
+            .draw(&graph, &pictures)
             .unwrap()
             .unwrap();
         assert!(samples(&planes) == empty, "{composition}");

@@ -2,6 +2,7 @@
 
 use framelane::plan::Probe;
 use framelane::render::image::{Animation, probe_image};
+use framelane::render::text::TextEngine;
 
 use crate::support::clips::ffmpeg;
 
@@ -44,7 +45,7 @@ fn every_frame_is_what_it_was_before_it_was_coded() {
         let arguments = format!("{raw} {codec}");
         let arguments: Vec<&str> = arguments.split_whitespace().collect();
         ffmpeg(&arguments, &frames.concat(), &file);
-        let info = probe_image(&file, 1000).unwrap();
+        let info = probe_image(&file, 1000, &TextEngine::new()).unwrap();
         let table = &info.video.as_ref().unwrap().frames;
         assert_eq!(
             (table.len(), table.end()),
@@ -90,7 +91,7 @@ fn an_animation_that_lacks_its_end_keeps_its_last_picture() {
         let bytes = std::fs::read(&file).unwrap();
         for missing in [25, 40] {
             std::fs::write(&file, &bytes[..bytes.len() - missing]).unwrap();
-            let info = probe_image(&file, 1000).unwrap();
+            let info = probe_image(&file, 1000, &TextEngine::new()).unwrap();
             assert_eq!(info.notices[0].code, "source_damaged", "{name}");
             let last = info.video.unwrap().frames.len() - 1;
             let mut pictures = Animation::open(&file, 1000, 0).unwrap();

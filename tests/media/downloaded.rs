@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use framelane::media::container::{self, Contents, Finding, Input, Packet};
 use framelane::media::{MediaEngine, MediaError};
 use framelane::render::image::{decode_image, probe_image};
+use framelane::render::text::TextEngine;
 
 use crate::media::engine;
 use crate::support::clips::{ffmpeg, output_of};
@@ -199,8 +200,16 @@ fn bmp_and_ycbcr_tiff_have_their_colours() {
         let options =
             format!("{source} -vf format={format},crop=131:129:0:0:exact=1 -frames:v 1 {options}");
         let file = generated(dir.path(), name, &options);
-        assert!(probe_image(&file, 20_000).unwrap().is_still(), "{format}");
-        assert!(probe_image(&file, 10_000).is_err(), "{format}");
+        assert!(
+            probe_image(&file, 20_000, &TextEngine::new())
+                .unwrap()
+                .is_still(),
+            "{format}"
+        );
+        assert!(
+            probe_image(&file, 10_000, &TextEngine::new()).is_err(),
+            "{format}"
+        );
         let frame = decode_image(&file, 20_000).unwrap().frame;
         assert_eq!((frame.width, frame.height), (131, 129));
         let pixels = frame.planes[0].data.as_chunks::<4>().0;
@@ -232,7 +241,7 @@ fn a_grey_tiff_with_alpha_equals_its_png() {
             ),
             generated(dir.path(), "a.png", &source),
         ];
-        probe_image(&files[0], 2000).unwrap_err();
+        probe_image(&files[0], 2000, &TextEngine::new()).unwrap_err();
         let [tiff, png] = files.map(|file| decode_image(&file, 20_000).unwrap().frame);
         let mut samples = tiff.planes[0].data.iter().zip(png.planes[0].data.iter());
         assert!(

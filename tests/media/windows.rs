@@ -54,7 +54,7 @@ fn difference(source: &mut dyn FrameSource, fields: &Value) -> (f64, f64) {
     let mut pairs = vec![pictures.each_ref().map(|pictures| {
         let graph = Graph::whole(&scene, pictures);
         PlanarCompositor::new(0)
-            .draw(&graph, pictures, None)
+            .draw(&graph, pictures)
             .unwrap()
             .unwrap()
             .1

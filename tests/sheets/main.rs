@@ -68,7 +68,8 @@ fn draw(names: &[&str], pictures: &Path, file: &Path) -> Result<()> {
     for used in composition.source_urls() {
         let name = used.url.rsplit('/').next().unwrap_or_default();
         let file = pictures.join(format!("{name}-picture.png"));
-        let info = probe_image(&file, PIXELS).with_context(|| format!("{}", file.display()))?;
+        let info = probe_image(&file, PIXELS, &TextEngine::new())
+            .with_context(|| format!("{}", file.display()))?;
         let digest = Digest(Sha256::digest(name).into());
         sources.push(Source { digest, info });
         files.push(file);

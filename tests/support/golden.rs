@@ -216,10 +216,10 @@ pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scen
         } else if name == "footage.png" {
             let frame = footage("footage.mp4");
             Pixels::of(&reference::rgba_from_i420(&frame, YuvColor::OUTPUT)).save(&file);
-            probe_image(&file, 1 << 24).unwrap()
+            probe_image(&file, 1 << 24, &engine).unwrap()
         } else if name.ends_with(".png") {
             std::fs::write(&file, still(&name)).unwrap();
-            probe_image(&file, 1 << 24).unwrap()
+            probe_image(&file, 1 << 24, &engine).unwrap()
         } else {
             video_info(&name)
         };

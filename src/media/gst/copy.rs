@@ -84,7 +84,7 @@ pub(super) fn parameter_sets(
         ],
         _ => BT709,
     };
-    let config = sets.tagged_config(rate, tags)?;
+    let config = sets.output_config(rate, tags)?;
     Ok((sets, config))
 }
 

@@ -2,6 +2,10 @@
 
 use super::*;
 
+fn probe(file: &Path, max_pixels: u64) -> Result<MediaInfo, RenderError> {
+    probe_image(file, max_pixels, &TextEngine::new())
+}
+
 fn saved(name: &str, bytes: &[u8]) -> (tempfile::TempDir, std::path::PathBuf) {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join(name);
@@ -46,7 +50,7 @@ fn a_picture_over_the_limit_is_refused_by_its_header_alone() {
     bomb[29..33].copy_from_slice(&sum);
     let (_folder, path) = saved("bomb.png", &bomb);
     for result in [
-        probe_image(&path, 33_177_600).map(|_| ()),
+        probe(&path, 33_177_600).map(|_| ()),
         decode_image(&path, 33_177_600).map(|_| ()),
     ] {
         assert!(matches!(result, Err(RenderError::Limit(_))), "{result:?}");
@@ -74,7 +78,7 @@ fn exif_orientation_turns_the_picture() {
     picture.write_to(&mut bytes, ImageFormat::Jpeg).unwrap();
     let turned = with_orientation(&bytes.into_inner(), 6);
     let (_folder, path) = saved("a.jpg", &turned);
-    let info = probe_image(&path, 1000).unwrap();
+    let info = probe(&path, 1000).unwrap();
     let video = info.video.unwrap();
     assert_eq!((video.width, video.height), (8, 16));
     let frame = decode_image(&path, 1000).unwrap().frame;
@@ -91,13 +95,13 @@ fn a_photograph_beyond_the_limit_is_shown_from_a_smaller_one() {
     let mut bytes = std::io::Cursor::new(Vec::new());
     picture.write_to(&mut bytes, ImageFormat::Jpeg).unwrap();
     let (_folder, path) = saved("a.jpg", &with_orientation(&bytes.into_inner(), 6));
-    let info = probe_image(&path, 600).unwrap();
+    let info = probe(&path, 600).unwrap();
     assert_eq!(info.notices[0].code, "clamped");
     let video = info.video.unwrap();
     assert_eq!((video.width, video.height), (16, 32));
     let frame = decode_image(&path, 600).unwrap().frame;
     assert_eq!((frame.width, frame.height), (16, 32));
-    assert!(probe_image(&path, 30).is_err());
+    assert!(probe(&path, 30).is_err());
 }
 
 #[test]
@@ -138,7 +142,7 @@ fn a_picture_that_lacks_its_end_is_shown_and_called_damaged() {
 #[test]
 fn a_still_is_reported_as_a_track_of_one_frame() {
     let (_folder, path) = saved("a.png", &png(7, 5, [1, 2, 3, 255]));
-    let report = framelane_media::Report::of(&probe_image(&path, 100).unwrap());
+    let report = framelane_media::Report::of(&probe(&path, 100).unwrap());
     let [track] = &report.tracks[..] else {
         panic!("{report:?}");
     };
@@ -169,7 +173,7 @@ fn tiled_and_rotated_heic_and_avif_are_decoded() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("../../tests/images")
             .join(name);
-        let info = probe_image(&path, limit).unwrap();
+        let info = probe(&path, limit).unwrap();
         assert!(
             info.is_still() && !info.is_played() && !has_video_codec(&path),
             "{name}"
@@ -190,14 +194,11 @@ fn tiled_and_rotated_heic_and_avif_are_decoded() {
             channels.all(|(a, b)| a.abs_diff(*b) <= 5),
             "{name}: {found:?}"
         );
-        assert!(matches!(
-            probe_image(&path, 5000),
-            Err(RenderError::Limit(_))
-        ));
+        assert!(matches!(probe(&path, 5000), Err(RenderError::Limit(_))));
         let bytes = std::fs::read(path).unwrap();
         let (_folder, cut) = saved(name, &bytes[..bytes.len() - 40]);
         assert!(decode_image(&cut, limit).is_err(), "{name}");
-        let message = probe_image(&cut, limit).unwrap_err().to_string();
+        let message = probe(&cut, limit).unwrap_err().to_string();
         assert!(
             message.contains("truncated") && !message.contains('\n'),
             "{message}"
@@ -212,7 +213,7 @@ fn a_panorama_is_downscaled_to_the_longest_side() {
     for format in [ImageFormat::Jpeg, ImageFormat::Png] {
         let (_folder, path) = saved("a", b"");
         image.save_with_format(&path, format).unwrap();
-        let info = probe_image(&path, 1 << 20).unwrap();
+        let info = probe(&path, 1 << 20).unwrap();
         assert_eq!(
             (&*info.notices[0].code, info.video.unwrap().coded_width),
             ("clamped", 16_384)
@@ -237,7 +238,7 @@ fn an_apng_skips_its_poster_image_and_does_not_drift() {
     }
     writer.finish().unwrap();
     let (_folder, path) = saved("a.png", &bytes);
-    let frames = probe_image(&path, 100).unwrap().video.unwrap().frames;
+    let frames = probe(&path, 100).unwrap().video.unwrap().frames;
     assert_eq!((frames.len(), frames.end()), (3, 100_000_000));
     let mut animation = Animation::open(&path, 100, 0).unwrap();
     for gray in 0..3_u8 {
@@ -253,7 +254,7 @@ fn known_kinds_that_are_not_read_are_named() {
         (b"\0\0\0\x1cftypheic\0\0\0\0", "HEIF"),
     ] {
         let (_folder, path) = saved("a", head);
-        let message = probe_image(&path, 100).unwrap_err().to_string();
+        let message = probe(&path, 100).unwrap_err().to_string();
         assert!(message.contains(name), "{message}");
     }
 }

@@ -54,7 +54,7 @@ impl PlanarCompositor {
             return frame.map_err(|error| RenderError::Picture(error.to_string()));
         };
         if is_opaque(&picture.frame)
-            && let Some((_, frame)) = self.draw_nested(&scene.graph, &scene.pictures, None)?
+            && let Some((_, frame)) = self.draw_nested(&scene.graph, &scene.pictures)?
         {
             return Ok(frame);
         }

@@ -36,9 +36,6 @@ use masked::Masked;
 #[doc(hidden)]
 pub use routing::is_faster_on_cpu;
 
-/// The sign that the caller has a GPU. It is not called: the GPU draws whole frames only.
-pub type DrawOnGpu<'a> = &'a mut dyn FnMut(&Graph) -> Result<Frame, RenderError>;
-
 /// Draws frames for encoders that take I420.
 #[derive(Debug)]
 pub struct PlanarCompositor {
@@ -62,7 +59,7 @@ impl PlanarCompositor {
     }
 
     /// Draws the graph of a whole canvas over black. Returns `None` if the backend should draw the frame: the canvas
-    /// has an odd size, or there is a `gpu` and the frame is worth the transfers.
+    /// has an odd size.
     ///
     /// # Errors
     /// [`RenderError::Picture`] for a missing or truncated frame.
@@ -70,9 +67,8 @@ impl PlanarCompositor {
         &mut self,
         graph: &Graph,
         pictures: &[Picture],
-        gpu: Option<DrawOnGpu<'_>>,
     ) -> Result<Option<(Path, Frame)>, RenderError> {
-        let drawn = self.draw_nested(graph, pictures, gpu);
+        let drawn = self.draw_nested(graph, pictures);
         self.end_frame(pictures);
         drawn
     }
@@ -105,16 +101,12 @@ impl PlanarCompositor {
     ///
     /// # Errors
     /// As [`Self::draw`].
-    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn draw_nested(
         &mut self,
         graph: &Graph,
         pictures: &[Picture],
-        gpu: Option<DrawOnGpu<'_>>,
     ) -> Result<Option<(Path, Frame)>, RenderError> {
-        if graph.region != graph.region.even()
-            || gpu.is_some() && !is_faster_on_cpu(graph, pictures)
-        {
+        if graph.region != graph.region.even() {
             return Ok(None);
         }
         let pictures = &*self.flatten(graph, pictures)?;

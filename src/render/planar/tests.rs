@@ -91,7 +91,7 @@ fn a_cached_base_gives_the_bytes_of_a_first_frame() {
             graph.background = [200, 90, 30, 255];
         }
         let [cached, plain] = [&mut warm, &mut PlanarCompositor::new(0)].map(|compositor| {
-            let (_, drawn) = compositor.draw(&graph, &pictures, None).unwrap().unwrap();
+            let (_, drawn) = compositor.draw(&graph, &pictures).unwrap().unwrap();
             samples(&drawn)
         });
         assert!(cached == plain, "frame {frame}");
@@ -123,10 +123,8 @@ fn a_cached_panel_follows_a_dot_that_passes_below_it() {
             noise(1, &layers[1], (40, 40), 255),
         ];
         let graph = Graph::whole(&scene((120, 60), layers), &pictures);
-        let [cached, fresh] =
-            [&mut running, &mut PlanarCompositor::new(MEMORY)].map(|compositor| {
-                samples(&compositor.draw(&graph, &pictures, None).unwrap().unwrap().1)
-            });
+        let [cached, fresh] = [&mut running, &mut PlanarCompositor::new(MEMORY)]
+            .map(|compositor| samples(&compositor.draw(&graph, &pictures).unwrap().unwrap().1));
         assert_eq!(cached, fresh, "{x}");
         let in_rgb =
             crate::yuv::i420_from_rgba(&CpuCompositor::new(MEMORY).compose(&graph, &pictures));

@@ -252,9 +252,7 @@ impl<'a> Painter<'a> {
         {
             return Ok((path, Begun::Finished(frame)));
         }
-        if takes_planes
-            && let Some((path, frame)) = self.planar.draw_nested(graph, pictures, None)?
-        {
+        if takes_planes && let Some((path, frame)) = self.planar.draw_nested(graph, pictures)? {
             return Ok((path, Begun::Finished(frame)));
         }
         let pictures = self.planar.flatten(graph, pictures)?;

@@ -34,7 +34,7 @@ const AUD: u8 = 9;
 /// Baseline, Main and High.
 const PROFILES: [u8; 3] = [66, 77, 100];
 /// The H.273 codes of every output that is not a copy of BT.601.
-pub(crate) const BT709: [u8; 3] = [1; 3];
+pub const BT709: [u8; 3] = [1; 3];
 /// The code of BT.601, as SMPTE 170M.
 #[cfg(feature = "gst")]
 pub(crate) const BT601: u8 = 6;
@@ -194,16 +194,12 @@ impl ParameterSets {
         })
     }
 
-    /// The `avcC` record of an output with these sets. Its VUI states square pixels, BT.709 and `rate`, and has no HRD.
+    /// The `avcC` record of an output with these sets. Its VUI has no HRD. It states square pixels, `rate`, and the H.273
+    /// codes of the primaries, the transfer function and the matrix.
     ///
     /// # Errors
     /// When the SPS cannot be written.
-    pub fn output_config(&self, rate: FrameRate) -> Result<Vec<u8>, MediaError> {
-        self.tagged_config(rate, BT709)
-    }
-
-    /// The same with the H.273 codes of the primaries, the transfer function and the matrix.
-    pub(crate) fn tagged_config(
+    pub fn output_config(
         &self,
         rate: FrameRate,
         [primaries, transfer, matrix]: [u8; 3],

@@ -3,7 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 
 use super::*;
-use crate::image::{draw_vector, probe_image};
+use crate::image::{draw_svg, probe_image};
 use crate::text::{FontPlaces, Library};
 
 const ORANGE: [u8; 4] = [255, 102, 0, 255];
@@ -24,8 +24,8 @@ fn saved(bytes: impl AsRef<[u8]>) -> tempfile::NamedTempFile {
 
 fn render(bytes: impl AsRef<[u8]>) -> Result<(Vec<u8>, Vec<Notice>), RenderError> {
     let file = saved(bytes);
-    let notices = probe_image(file.path(), 1000)?.notices;
-    let frame = draw_vector(file.path(), (40, 20), 1000)?;
+    let notices = probe_image(file.path(), 1000, &TextEngine::new())?.notices;
+    let frame = draw_svg(file.path(), (40, 20), 1000, &TextEngine::new())?;
     Ok((frame.planes[0].data.to_vec(), notices))
 }
 
@@ -213,7 +213,10 @@ fn installed_families_are_used() {
 #[test]
 fn a_poster_size_does_not_count_against_the_pixel_limit() {
     let file = saved(svg("").replace("viewBox", "width='3200mm' viewBox"));
-    let video = probe_image(file.path(), 1000).unwrap().video.unwrap();
+    let video = probe_image(file.path(), 1000, &TextEngine::new())
+        .unwrap()
+        .video
+        .unwrap();
     assert_eq!(
         (video.width, video.coded_width, video.coded_height),
         (12_094, 44, 22)
@@ -226,7 +229,7 @@ fn sixty_thousand_class_rules_fit_the_budget() {
     let rules = all(|n| format!(".c{n}{{fill:#f60}}"));
     let rects = all(|n| format!("<rect class='c{n}' width='1' height='1'/>"));
     let file = saved(svg(&format!("<style>{rules}</style>{rects}")));
-    let frame = draw_vector(file.path(), (40, 20), 1000).unwrap();
+    let frame = draw_svg(file.path(), (40, 20), 1000, &TextEngine::new()).unwrap();
     assert_eq!(frame.planes[0].data[..4], ORANGE);
 }
 

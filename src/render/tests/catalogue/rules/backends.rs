@@ -121,7 +121,7 @@ fn samples(frame: &Frame) -> [Vec<u8>; 3] {
 
 pub(super) fn planes(compositor: &mut PlanarCompositor, clip: &Clip, frame: u64) -> [Vec<u8>; 3] {
     let (scene, pictures) = clip.staged(frame);
-    let drawn = compositor.draw(&Graph::whole(&scene, &pictures), &pictures, None);
+    let drawn = compositor.draw(&Graph::whole(&scene, &pictures), &pictures);
     samples(&drawn.unwrap().unwrap().1)
 }
 
