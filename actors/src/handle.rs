@@ -220,13 +220,8 @@ impl RootHandle {
         }
     }
 
-    /// Whether the tree has ended by itself: an actor kept failing, and the process should
-    /// exit so that its own supervisor starts it anew.
-    pub fn has_failed(&self) -> bool {
-        self.join.is_finished()
-    }
-
-    /// Waits until the tree has ended by itself.
+    /// Waits until the tree has ended by itself: an actor kept failing, and the process should
+    /// exit so that its own supervisor restarts it.
     pub async fn failed(&mut self) {
         // A panic of the root is an end like any other.
         let _ = (&mut self.join).await;

@@ -1,9 +1,9 @@
 //! Fakes of the ports, for tests here and above: a coordinator of one process without a
-//! log, a host that keeps everything in memory, and clocks.
+//! log, a host that keeps everything in memory, and a clock.
 
 mod host;
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -140,44 +140,6 @@ impl Clock for SystemClock {
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
         LogTime(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
-    }
-
-    fn ran(&self) -> RanTime {
-        RanTime(self.log_time().0)
-    }
-}
-
-/// A clock that a test advances by hand.
-#[derive(Debug)]
-pub struct ManualClock {
-    start: Instant,
-    millis: AtomicU64,
-}
-
-impl Default for ManualClock {
-    fn default() -> Self {
-        Self {
-            start: Instant::now(),
-            millis: AtomicU64::new(0),
-        }
-    }
-}
-
-impl ManualClock {
-    /// Lets `time` pass.
-    pub fn advance(&self, time: Duration) {
-        let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-        self.millis.fetch_add(millis, Ordering::Relaxed);
-    }
-}
-
-impl Clock for ManualClock {
-    fn now(&self) -> Instant {
-        self.start + Duration::from_millis(self.millis.load(Ordering::Relaxed))
-    }
-
-    fn log_time(&self) -> LogTime {
-        LogTime(self.millis.load(Ordering::Relaxed))
     }
 
     fn ran(&self) -> RanTime {

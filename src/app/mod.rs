@@ -33,7 +33,6 @@ use crate::settings::{Role, Settings};
 use crate::store::PromptStore;
 use crate::store::fetch::Guard;
 use crate::telemetry::metrics::Exposition;
-use crate::worker::program;
 use crate::worker::scratch::sweep_scratch;
 use crate::worker::settings::WorkerSettings;
 use crate::worker::workbook::Converter;
@@ -63,28 +62,17 @@ pub struct App {
 }
 
 impl App {
-    /// Starts everything and answers once the process does what its roles are for.
+    /// Starts a server whose workers run `program`, with the arguments that this executable would get. For stand-ins
+    /// of a decoder that was taken over.
     ///
     /// # Errors
     /// When a part cannot start: the message says which and why.
-    pub async fn start(settings: Settings) -> anyhow::Result<Self> {
-        Box::pin(Self::start_with_worker(
-            settings,
-            PathBuf::from(program::OWN),
-        ))
-        .await
-    }
-
-    /// The same with another program as its workers, which is given the arguments that this
-    /// one would be. For stand-ins of a decoder that was taken over.
-    ///
-    /// # Errors
-    /// As [`App::start`].
     pub async fn start_with_worker(settings: Settings, program: PathBuf) -> anyhow::Result<Self> {
         Box::pin(Self::start_for(Lifetime::Server, settings, program, || ())).await
     }
 
-    /// The same for a node of any lifetime. `on_bound` is called once all listeners are bound, before any wait for the cluster.
+    /// Starts everything, and returns once the process does what its roles are for. `on_bound` is called once all
+    /// listeners are bound, before any wait for the cluster.
     pub(crate) async fn start_for(
         lifetime: Lifetime,
         mut settings: Settings,

@@ -70,7 +70,8 @@ impl Handshake {
     }
 
     /// The cluster's id, if it is set.
-    pub fn cluster(&self) -> Option<&str> {
+    #[cfg(test)]
+    fn cluster(&self) -> Option<&str> {
         self.cluster.get().and_then(|id| id.to_str().ok())
     }
 

@@ -69,10 +69,3 @@ pub struct KeyRestrictions {
     /// When it stops working.
     pub expires_at: Option<LogTime>,
 }
-
-impl KeyRestrictions {
-    /// Whether the key has expired at `now`.
-    pub fn is_expired(&self, now: LogTime) -> bool {
-        self.expires_at.is_some_and(|expiry| expiry <= now)
-    }
-}

@@ -1,7 +1,7 @@
 //! Expands templates with arbitrary expressions and values.
 
 use framelane_model::composition::Dialect;
-use framelane_model::template::{Missing, Template, Values, chosen_literals};
+use framelane_model::template::{Choices, Missing, Template, Values};
 use serde_json::json;
 
 /// A grammar of expressions that mostly pass the type check: `N` is a number, `S` a string, `L` a list, `A` any of them.
@@ -85,7 +85,7 @@ pub fn expansions(bytes: &[u8]) {
     variables["u"] = json!({"type": "url", "default": null});
     for source in [String::from_utf8_lossy(first).into_owned(), derive(first)] {
         let placeholder = format!("{{{{ {source} }}}}");
-        for (range, _) in chosen_literals(&placeholder) {
+        for (range, _) in Choices::of_field(&placeholder).unwrap_or_default().literals {
             assert!(placeholder.get(range).is_some(), "{source}");
         }
         for (field, prefix) in [("if", ""), ("x", ""), ("source_url", "https://a.example/")] {

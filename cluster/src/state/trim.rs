@@ -7,21 +7,9 @@ use imbl::OrdMap;
 
 use super::State;
 use crate::command::{Outcome, Trim};
-use crate::model::{Asset, AssetId, AssetKind, AssetStatus, Day, LogTime};
+use crate::model::{Asset, AssetId, AssetKind, AssetStatus, Day};
 
-impl Trim {
-    /// When an asset must have been settled or renewed to be kept: probes, whose answers are of no use later,
-    /// as long as failed assets.
-    pub fn assets_before(&self, asset: &Asset) -> LogTime {
-        if is_transient(asset) {
-            self.failed_assets_before
-        } else {
-            self.assets_before
-        }
-    }
-}
-
-/// Whether an asset has the retention of failed assets.
+/// Whether an asset has the retention of failed assets. Probes do, because their results are of no use later.
 pub(super) fn is_transient(asset: &Asset) -> bool {
     asset.status == AssetStatus::Failed || asset.id().kind == AssetKind::Probe
 }

@@ -254,10 +254,17 @@ fn ages(state: &State, time: LogTime) {
         .assets
         .values()
         .filter(|asset| {
+            let is_transient =
+                asset.status == AssetStatus::Failed || asset.id().kind == AssetKind::Probe;
+            let before = if is_transient {
+                trim.failed_assets_before
+            } else {
+                trim.assets_before
+            };
             asset
                 .settled_at
                 .max(asset.renewed_at)
-                .is_some_and(|at| at < trim.assets_before(asset))
+                .is_some_and(|at| at < before)
         })
         .map(|asset| asset.id());
     same(

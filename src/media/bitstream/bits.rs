@@ -14,12 +14,6 @@ impl<'a> Bits<'a> {
         Self { bytes, position: 0 }
     }
 
-    /// Bits read so far.
-    #[must_use]
-    pub fn position(&self) -> usize {
-        self.position
-    }
-
     /// One bit.
     pub fn flag(&mut self) -> Option<bool> {
         let byte = *self.bytes.get(self.position / 8)?;

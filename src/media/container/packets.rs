@@ -19,11 +19,6 @@ impl Packets {
         Self { input }
     }
 
-    /// The file.
-    pub fn input(&mut self) -> &mut Input {
-        &mut self.input
-    }
-
     /// Fills `into` with the bytes of `packet` of `track`.
     ///
     /// # Errors

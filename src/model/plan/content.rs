@@ -85,12 +85,8 @@ impl ContentHasher {
     }
 
     /// The identity of `frames`. `settings` is whatever else decides their bytes.
-    pub fn segment(&self, frames: FrameRange, settings: &impl Serialize) -> Option<ContentDigest> {
-        self.segment_while(frames, settings, || true)
-    }
-
-    /// Like [`Self::segment`], but gives up as soon as `is_wanted` returns false.
-    pub fn segment_while(
+    /// Gives up as soon as `is_wanted` returns false.
+    pub fn segment(
         &self,
         frames: FrameRange,
         settings: &impl Serialize,
@@ -269,7 +265,11 @@ mod tests {
             3 => hasher.audio(&()).unwrap().content,
             _ => {
                 hasher
-                    .segment(FrameRange::new(part * 30, part * 30 + 30).unwrap(), &())
+                    .segment(
+                        FrameRange::new(part * 30, part * 30 + 30).unwrap(),
+                        &(),
+                        || true,
+                    )
                     .unwrap()
                     .content
             }
@@ -469,8 +469,7 @@ mod tests {
         let frames_hashed = |start, limit| {
             let asked = std::cell::Cell::new(0);
             let frames = FrameRange::new(start, start + 30).unwrap();
-            let digest =
-                hasher.segment_while(frames, &(), || asked.replace(asked.get() + 1) < limit);
+            let digest = hasher.segment(frames, &(), || asked.replace(asked.get() + 1) < limit);
             (digest.is_some(), asked.get().min(limit))
         };
         assert_eq!(frames_hashed(0, 30), (false, 0), "300,000 poses a frame");

@@ -39,7 +39,7 @@ impl Plan {
             return BTreeMap::new();
         };
         let digest = |frames| {
-            let digest = hasher.segment_while(frames, &(), || {
+            let digest = hasher.segment(frames, &(), || {
                 progress();
                 true
             });
@@ -85,11 +85,6 @@ impl Plan {
             }
             codec => codec == Some(VideoCodec::Prores),
         }
-    }
-
-    /// How often each distinct frame of a static segment is shown. Empty: every frame is to be encoded.
-    pub fn holds(&self, segment: FrameRange) -> Vec<u32> {
-        self.analyze(segment).holds
     }
 
     /// The audio clip that smart copy may take from its source: the only one, unprocessed, and playing throughout.

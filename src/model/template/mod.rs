@@ -79,7 +79,7 @@ use serde_json::{Map, Value};
 
 pub use edit::{Changes, Document, MAX_OPS};
 #[doc(hidden)]
-pub use expression::{Choices, chosen_literals};
+pub use expression::Choices;
 #[doc(hidden)]
 pub use extremes::Extreme;
 pub use fields::Fields;

@@ -143,7 +143,7 @@ pub(super) async fn key(shared: &Shared, assignment: &Assignment) -> Option<Cont
                     &reuse.avc_config,
                     reuse.duplicates.contains_key(&index),
                 );
-                let computed = known.hasher.segment_while(frames, &settings, is_wanted)?;
+                let computed = known.hasher.segment(frames, &settings, is_wanted)?;
                 Some(*digest.get_or_init(|| computed))
             })
         }

@@ -60,7 +60,7 @@ fn rendered_again(before: &Value, after: &Value) -> u64 {
     let [before, after] =
         [before, after].map(|body| ContentHasher::new(plan(body, 50, SETTINGS)).unwrap());
     let key = |hasher: &ContentHasher, segment: &FrameRange| {
-        hasher.segment(*segment, &()).unwrap().content
+        hasher.segment(*segment, &(), || true).unwrap().content
     };
     let cached: BTreeSet<_> = before
         .plan()

@@ -7,12 +7,6 @@ use minijinja::machinery::ast::{BinOpKind, CallArg, Expr};
 use super::parse;
 use crate::template::placeholders::{sole_placeholder, unbraced};
 
-/// The string literals that a field such as `{{ logo or 'plain.png' }}` may become, in order. Ranges include the quotes.
-#[doc(hidden)]
-pub fn chosen_literals(field: &str) -> Vec<(Range<usize>, String)> {
-    Choices::of_field(field).unwrap_or_default().literals
-}
-
 /// What an expression, or an item of it, may become.
 #[doc(hidden)]
 #[derive(Debug, Default)]

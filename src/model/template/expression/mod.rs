@@ -40,7 +40,7 @@ pub(super) use dates::{
     ORDER_REMEDY, Order, disambiguated, parse_order, possible_orders, settled_order,
 };
 pub(super) use filters::{NULL_OPERAND, printed};
-pub use literals::{Choices, chosen_literals};
+pub use literals::Choices;
 pub(super) use names::{compared_literals, headers_named, names_read};
 pub(super) use records::{Item, Items};
 pub(super) use row_order::sorted_rows;

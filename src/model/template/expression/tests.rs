@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::chosen_literals;
+use super::Choices;
 use crate::composition::{Dialect, Limits, Violation, ViolationCode, validate};
 use crate::template::tests::{assert_violation, block, expand, hostile_text, spans};
 use crate::template::{Document, Expanded, Missing, Template};
@@ -395,7 +395,9 @@ fn the_files_of_a_choice_are_found() {
         ("{{ plan ~ '.png' }}", ""),
         ("https://a.example/{{ 'a' }}", ""),
     ] {
-        let found = chosen_literals(field)
+        let found = Choices::of_field(field)
+            .unwrap_or_default()
+            .literals
             .into_iter()
             .map(|(range, _)| &field[range]);
         assert_eq!(Vec::from_iter(found).join(" "), expected);

@@ -59,11 +59,6 @@ impl YtDlp {
         &self.program
     }
 
-    /// Whether it can join pictures and sound that a site sends separately.
-    pub fn joins(&self) -> bool {
-        self.ffmpeg
-    }
-
     /// Its version, as it reports it.
     ///
     /// # Errors
