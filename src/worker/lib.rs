@@ -70,7 +70,7 @@ use framelane_telemetry as telemetry;
 
 #[doc(hidden)]
 pub use difference::Difference;
-pub use host::{Bucket, Host, HostSettings, Transfers};
+pub use host::{Bucket, Host, HostSettings};
 #[doc(hidden)]
 pub use node_codecs::NodeCodecs;
 #[doc(hidden)]

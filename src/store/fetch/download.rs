@@ -340,8 +340,7 @@ impl Download<'_> {
                 if head.len() >= Paused::HEAD {
                     excerptable = None;
                     self.pause(&answer, length, head.clone()).await;
-                    self.append(partial, &std::mem::take(&mut chunk), decoded_length)
-                        .await?;
+                    self.append(partial, &std::mem::take(&mut chunk)).await?;
                     self.read_ahead(partial, &answer, &head, length).await?;
                     ahead = partial.length() - got;
                     if partial.length() == length {
@@ -350,14 +349,12 @@ impl Download<'_> {
                 }
             }
             while !chunk.is_empty() {
-                self.append(partial, &decoder.decode(&mut chunk)?, decoded_length)
-                    .await?;
+                self.append(partial, &decoder.decode(&mut chunk)?).await?;
             }
             self.check_size(partial, declared.unwrap_or(got))?;
             pace.leave_out(come.elapsed());
         }
-        self.append(partial, &decoder.finish()?, decoded_length)
-            .await?;
+        self.append(partial, &decoder.finish()?).await?;
         let (sha256, size) = partial.finish().await?;
         Ok(Downloaded::Body(Box::new(Body {
             cookies: self.cookies.clone(),
@@ -409,18 +406,13 @@ impl Download<'_> {
         while let Some(part) = parts.next().await {
             // The file is synced between pieces.
             for piece in part.chunks(1 << 20) {
-                self.append(partial, piece, Some(length)).await?;
+                self.append(partial, piece).await?;
             }
         }
         Ok(())
     }
 
-    async fn append(
-        &self,
-        partial: &mut Partial,
-        bytes: &[u8],
-        total: Option<u64>,
-    ) -> Result<(), FetchError> {
+    async fn append(&self, partial: &mut Partial, bytes: &[u8]) -> Result<(), FetchError> {
         if bytes.is_empty() {
             return Ok(());
         }
@@ -429,7 +421,7 @@ impl Download<'_> {
             marks.admit(Purpose::Source, count)?;
         }
         partial.append(bytes).await?;
-        self.meter.arrived(count, partial.length(), total);
+        self.meter.arrived(count, partial.length());
         self.check_size(partial, partial.length())
     }
 

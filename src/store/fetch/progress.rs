@@ -2,12 +2,10 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Bytes received of one import, and of how many. Shared with observers.
+/// Bytes received of one import.
 #[derive(Debug, Default)]
 pub struct Progress {
     received: AtomicU64,
-    /// 0: not known.
-    total: AtomicU64,
     /// Signs of life while the download waits for its turn, or for the store.
     waits: AtomicU64,
 }
@@ -18,11 +16,6 @@ impl Progress {
         self.received.load(Ordering::Relaxed)
     }
 
-    /// Bytes that there are to receive, once the server has sent the length.
-    pub fn total(&self) -> Option<u64> {
-        Some(self.total.load(Ordering::Relaxed)).filter(|&total| total > 0)
-    }
-
     /// Rises while the download waits for its turn, or for the store.
     pub fn waits(&self) -> u64 {
         self.waits.load(Ordering::Relaxed)
@@ -31,16 +24,15 @@ impl Progress {
 
 /// Counts the bytes that arrive.
 pub(super) trait Meter: Send + Sync {
-    /// `more` bytes came; they make `so_far` of `total`.
-    fn arrived(&self, more: u64, so_far: u64, total: Option<u64>);
+    /// `more` bytes came; they make `so_far`.
+    fn arrived(&self, more: u64, so_far: u64);
     /// The download waits for its turn, or for the store.
     fn waiting(&self);
 }
 
 impl Meter for Progress {
-    fn arrived(&self, _more: u64, so_far: u64, total: Option<u64>) {
+    fn arrived(&self, _more: u64, so_far: u64) {
         self.received.store(so_far, Ordering::Relaxed);
-        self.total.store(total.unwrap_or(0), Ordering::Relaxed);
     }
 
     fn waiting(&self) {
@@ -50,7 +42,7 @@ impl Meter for Progress {
 
 /// A sign of life: rises with every byte, whatever it belongs to.
 impl Meter for AtomicU64 {
-    fn arrived(&self, more: u64, _so_far: u64, _total: Option<u64>) {
+    fn arrived(&self, more: u64, _so_far: u64) {
         self.fetch_add(more, Ordering::Relaxed);
     }
 

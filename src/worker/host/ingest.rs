@@ -17,7 +17,7 @@ use crate::composition::{ContentType, Named as _, Warning, WarningCode};
 use crate::failure::{self, FetchFailure};
 use crate::media::Report;
 use crate::plan::{OwnFile, Probe};
-use crate::store::fetch::{ListedLength, Sniffed, Unfetched, sniff};
+use crate::store::fetch::{ListedLength, Progress, Sniffed, Unfetched, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 
@@ -90,12 +90,11 @@ async fn import(
     scratch: &Path,
     progress: &Arc<AtomicU64>,
 ) -> Result<Taken, FetchFailure> {
-    let seen = shared.transfers.begin(asset.id());
+    let seen = Progress::default();
     let workspace = &asset.new.workspace;
-    let importing =
-        shared
-            .fetcher
-            .import(Some(asset.id()), workspace, url, scratch, seen.progress());
+    let importing = shared
+        .fetcher
+        .import(Some(asset.id()), workspace, url, scratch, &seen);
     let importing = shared.fetcher.pausing(workspace, url, Box::pin(importing));
     tokio::pin!(importing);
     let mut ticks = tokio::time::interval(LOOK_EVERY);
@@ -104,7 +103,7 @@ async fn import(
         tokio::select! {
             done = &mut importing => break done,
             _ = ticks.tick() => {
-                let now = (seen.progress().received(), seen.progress().waits());
+                let now = (seen.received(), seen.waits());
                 // Falls back where a download begins again: any change is a sign of life.
                 if now != last {
                     let moved = now.0.abs_diff(last.0).max(1);

@@ -34,7 +34,6 @@ mod take;
 #[cfg(test)]
 mod tests;
 mod transfer;
-mod transfers;
 mod turns;
 mod voices;
 
@@ -65,7 +64,6 @@ pub use segment_cache::SegmentCache;
 #[doc(hidden)]
 pub use speech_engine::SpeechEngine;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
-pub use transfers::Transfers;
 #[doc(hidden)]
 pub use voices::{LocalVoice, LocalVoices, Provider, Voices};
 pub use voices::{ProviderFormat, ProviderKind, ProviderSettings};
@@ -99,7 +97,6 @@ struct Shared {
     fetcher: Arc<Fetcher>,
     scratch: Scratch,
     settings: HostSettings,
-    transfers: Transfers,
     /// Where renders may be delivered, by name.
     buckets: BTreeMap<String, Arc<dyn Bucket>>,
     /// What workers load when they start.
@@ -147,7 +144,6 @@ impl Host {
                 fetcher,
                 scratch,
                 settings,
-                transfers: Transfers::default(),
                 buckets,
                 libraries,
                 segments: None,
@@ -247,13 +243,6 @@ async fn with_progress<T>(progress: &AtomicU64, work: impl Future<Output = T>) -
     tokio::select! {
         result = work => result,
         never = alive => never,
-    }
-}
-
-impl Host {
-    /// The imports that go on here.
-    pub fn transfers(&self) -> Transfers {
-        self.shared.transfers.clone()
     }
 }
 

@@ -46,9 +46,9 @@ struct Cumulative<'a> {
 }
 
 impl Meter for Cumulative<'_> {
-    fn arrived(&self, more: u64, _so_far: u64, _total: Option<u64>) {
+    fn arrived(&self, more: u64, _so_far: u64) {
         let before = self.received.fetch_add(more, Ordering::Relaxed);
-        self.meter.arrived(more, before + more, None);
+        self.meter.arrived(more, before + more);
     }
 
     fn waiting(&self) {

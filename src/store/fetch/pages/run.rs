@@ -142,7 +142,7 @@ impl ProgramRun<'_> {
             // Also after its end: a short download arrives and ends between two looks.
             let now = (proxy.received(), size_of(&directory.out()));
             if now != seen {
-                meter.arrived(now.0 - seen.0, now.0, None);
+                meter.arrived(now.0 - seen.0, now.0);
                 (seen, since) = (now, Instant::now());
             }
             if let Some(ended) = ended {

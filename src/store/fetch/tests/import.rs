@@ -55,7 +55,7 @@ async fn what_is_no_media_is_not_imported() {
 }
 
 #[tokio::test]
-async fn progress_counts_received_and_expected_bytes() {
+async fn progress_counts_received_bytes() {
     let piece = Bytes::from_static(b"GIF89a\x01\0");
     let answer = move || async move {
         let first = futures::stream::iter([Ok::<_, std::io::Error>(piece)]);
@@ -82,5 +82,5 @@ async fn progress_counts_received_and_expected_bytes() {
         _ = importing => panic!("the server has not sent everything"),
         () = watching => {}
     }
-    assert_eq!((progress.received(), progress.total()), (8, Some(1000)));
+    assert_eq!(progress.received(), 8);
 }
