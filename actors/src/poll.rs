@@ -2,7 +2,6 @@
 
 use cluster::command::{AttemptCost, Rejection, Report};
 use cluster::model::{Epoch, Incarnation, NodeId, NodeState, Registration, RunNumber, TaskRef};
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
@@ -178,13 +177,9 @@ pub trait Leader: Send + Sync + 'static {
     fn poll(&self, poll: Poll) -> BoxFuture<'static, PollAnswer>;
 
     /// Tells the leader what a node has. Best effort: nodes repeat it.
-    fn announce(&self, _node: NodeId, _inventory: Inventory) -> BoxFuture<'static, ()> {
-        async {}.boxed()
-    }
+    fn announce(&self, node: NodeId, inventory: Inventory) -> BoxFuture<'static, ()>;
 
     /// Asks for the state of a node, and has it given work again if it is quarantined and proven.
     /// `None`: nobody who knows has answered. Leaders of earlier builds do not.
-    fn standing(&self, _query: StandingQuery) -> BoxFuture<'static, Option<NodeState>> {
-        async { None }.boxed()
-    }
+    fn standing(&self, query: StandingQuery) -> BoxFuture<'static, Option<NodeState>>;
 }

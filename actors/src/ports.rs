@@ -247,57 +247,31 @@ pub trait TaskHost: Send + Sync + 'static {
     fn clean(&self, scratch: PathBuf) -> BoxFuture<'static, ()>;
 
     /// Whether [`Self::cached_output`] is to be asked before each segment, audio mix and auxiliary task.
-    fn caches_outputs(&self) -> bool {
-        false
-    }
+    fn caches_outputs(&self) -> bool;
 
     /// Whether the node has an overflow slot. [`Self::inventory`] must say the same.
-    fn has_overflow_slot(&self) -> bool {
-        false
-    }
+    fn has_overflow_slot(&self) -> bool;
 
     /// Whether each slot starts its worker with its first run, instead of with the node.
-    fn starts_workers_on_demand(&self) -> bool {
-        false
-    }
+    fn starts_workers_on_demand(&self) -> bool;
 
     /// The task's output from the cache, as durable as one from [`Self::publish`].
-    fn cached_output(&self, _assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
-        async { None }.boxed()
-    }
+    fn cached_output(&self, assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>>;
 
-    /// The download of the task's sources, unless the node has them all. It runs without a slot, before
+    /// The download of the sources of a run's tasks, unless the node has them all. It runs without a slot, before
     /// [`Self::stage`].
     fn missing_sources(
         &self,
-        _assignment: Assignment,
-        _progress: Arc<AtomicU64>,
-    ) -> BoxFuture<'static, Option<SourceDownload>> {
-        async { None }.boxed()
-    }
-
-    /// [`Self::missing_sources`] for all tasks of a run.
-    fn missing_sources_of_run(
-        &self,
         run: &[Assignment],
         progress: Arc<AtomicU64>,
-    ) -> BoxFuture<'static, Option<SourceDownload>> {
-        match run.first() {
-            Some(first) => self.missing_sources(first.clone(), progress),
-            None => async { None }.boxed(),
-        }
-    }
+    ) -> BoxFuture<'static, Option<SourceDownload>>;
 
     /// Counts a worker's death: during a `task`, while `idle` or starting, or because its task was `revoked`.
-    fn worker_died(&self, _cause: &'static str) {}
+    fn worker_died(&self, cause: &'static str);
 
     /// The sources and fonts that this node has.
-    fn inventory(&self) -> BoxFuture<'static, Inventory> {
-        async { Inventory::default() }.boxed()
-    }
+    fn inventory(&self) -> BoxFuture<'static, Inventory>;
 
     /// Completes when a source has been added to the inventory.
-    fn inventory_changed(&self) -> BoxFuture<'static, ()> {
-        std::future::pending().boxed()
-    }
+    fn inventory_changed(&self) -> BoxFuture<'static, ()>;
 }

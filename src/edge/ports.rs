@@ -27,9 +27,7 @@ pub trait Observer: Send + Sync + 'static {
     fn nodes(&self) -> BTreeMap<NodeId, NodeSight>;
 
     /// What the nodes have announced about themselves, by node ID.
-    fn node_details(&self) -> BoxFuture<'static, BTreeMap<u64, NodeDetails>> {
-        Box::pin(async { BTreeMap::new() })
-    }
+    fn node_details(&self) -> BoxFuture<'static, BTreeMap<u64, NodeDetails>>;
 
     /// The supervision trees of all processes, each a child of the one that is given.
     fn actors(&self) -> BoxFuture<'static, ActorBody>;
@@ -66,9 +64,7 @@ pub trait Observer: Send + Sync + 'static {
     }
 
     /// The end of the longest `retention.assets` that started at the given time.
-    fn asset_expiry(&self, _start: LogTime) -> Option<LogTime> {
-        None
-    }
+    fn asset_expiry(&self, start: LogTime) -> Option<LogTime>;
 }
 
 /// Draws single frames, here or on another machine.

@@ -280,7 +280,7 @@ pub trait Compositor: Send {
 
     /// Evicts all that it has cached of earlier frames.
     #[doc(hidden)]
-    fn clear_caches(&mut self) {}
+    fn clear_caches(&mut self);
 
     /// The GPU traffic since the previous call.
     #[doc(hidden)]

@@ -39,7 +39,7 @@ impl NodeActorState {
                 let host = Arc::clone(&self.args.host);
                 self.spawn(run, async move {
                     let missing = async {
-                        host.missing_sources_of_run(&assignments, Arc::clone(&fetched))
+                        host.missing_sources(&assignments, Arc::clone(&fetched))
                             .await
                     };
                     let _ = if let Ok(Some(download)) = caught(missing.map(Ok)).await {

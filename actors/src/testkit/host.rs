@@ -13,7 +13,8 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 
 use super::{lock, object};
-use crate::ports::{Assignment, GoldenRender, Staged, TaskHost, Transferred};
+use crate::Inventory;
+use crate::ports::{Assignment, GoldenRender, SourceDownload, Staged, TaskHost, Transferred};
 
 /// What goes wrong when an output is stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -263,6 +264,40 @@ impl TaskHost for FakeHost {
     fn clean(&self, scratch: PathBuf) -> BoxFuture<'static, ()> {
         lock(&self.scratch).remove(&scratch);
         async {}.boxed()
+    }
+
+    fn caches_outputs(&self) -> bool {
+        false
+    }
+
+    fn has_overflow_slot(&self) -> bool {
+        false
+    }
+
+    fn starts_workers_on_demand(&self) -> bool {
+        false
+    }
+
+    fn cached_output(&self, _assignment: Assignment) -> BoxFuture<'static, Option<TaskOutput>> {
+        async { None }.boxed()
+    }
+
+    fn missing_sources(
+        &self,
+        _run: &[Assignment],
+        _progress: Arc<AtomicU64>,
+    ) -> BoxFuture<'static, Option<SourceDownload>> {
+        async { None }.boxed()
+    }
+
+    fn worker_died(&self, _cause: &'static str) {}
+
+    fn inventory(&self) -> BoxFuture<'static, Inventory> {
+        async { Inventory::default() }.boxed()
+    }
+
+    fn inventory_changed(&self) -> BoxFuture<'static, ()> {
+        std::future::pending().boxed()
     }
 }
 

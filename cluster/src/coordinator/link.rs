@@ -128,9 +128,7 @@ pub trait MemberLink: Debug + Send + Sync + 'static {
     fn join(&self, cluster: &str) -> Result<(), String>;
 
     /// The timing that suits the latency of this link.
-    fn timing(&self) -> Timing {
-        Timing::default()
-    }
+    fn timing(&self) -> Timing;
 
     /// Sends `body` to a member, and gives its answer. `limit` covers all of it.
     fn call(

@@ -272,6 +272,10 @@ mod tests {
             async move { answer }.boxed()
         }
 
+        fn announce(&self, _: NodeId, _: actors::Inventory) -> BoxFuture<'static, ()> {
+            async {}.boxed()
+        }
+
         fn standing(&self, query: StandingQuery) -> BoxFuture<'static, Option<NodeState>> {
             let state = if query.is_proven {
                 NodeState::Ready

@@ -48,9 +48,7 @@ pub trait Wanted: Sync {
     fn missing<'a>(&'a self, excerpt: &'a Path) -> BoxFuture<'a, Option<Vec<Range<u64>>>>;
 
     /// Whether a finished excerpt has to be checked, which parses its index again. If not, its reader falls back by itself.
-    fn needs_check(&self) -> bool {
-        true
-    }
+    fn needs_check(&self) -> bool;
 }
 
 /// A download that waits after its first bytes, until this is dropped.

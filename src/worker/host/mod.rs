@@ -318,14 +318,6 @@ impl TaskHost for Host {
 
     fn missing_sources(
         &self,
-        assignment: Assignment,
-        progress: Arc<AtomicU64>,
-    ) -> BoxFuture<'static, Option<SourceDownload>> {
-        self.missing_sources_of_run(&[assignment], progress)
-    }
-
-    fn missing_sources_of_run(
-        &self,
         run: &[Assignment],
         progress: Arc<AtomicU64>,
     ) -> BoxFuture<'static, Option<SourceDownload>> {
