@@ -40,9 +40,8 @@ pub(super) fn audio(tools: &Tools, order: &AudioOrder, run: &Run) -> Result<(), 
     }
     let engine = tools.engine()?;
     let window = plan.timeline.audio_window();
-    let report = engine.mix(&mix, window, &order.sources, &file, &mut |done| {
-        run.reach(done)
-    });
+    let mut progress = |done: u64| run.reach(done);
+    let report = engine.mix(&mix, window, &order.sources, &file, &mut progress);
     let report = report.map_err(|error| of_mix(&error, &plan))?;
     finish(&plan, report, file, run)
 }
