@@ -11,7 +11,6 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 /// The advice for work that needs a transcript, whether it is rejected or fails after waiting for a node.
-#[doc(hidden)]
 pub const SPEECH_ADVICE: &str = "no render node can transcribe speech; on one, run `framelane models pull base` and restart it (`framelane doctor` checks the engine)";
 
 /// What one node has. It travels as JSON, so that fields can be added.
@@ -43,7 +42,6 @@ pub struct Inventory {
 /// An external service that a node calls, such as a speech provider.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Service {
     /// The most concurrent requests that the node sends.
     pub concurrency: u32,
@@ -55,11 +53,9 @@ pub struct Service {
 
 impl Inventory {
     /// The start of the capabilities that name a codec which the node cannot encode. Older nodes announce none.
-    #[doc(hidden)]
     pub const MISSING_ENCODER: &str = "missing-encoder:";
 
     /// The codecs that the node cannot encode.
-    #[doc(hidden)]
     pub fn missing_encoders(&self) -> impl Iterator<Item = &str> {
         let capabilities = self.capabilities.iter();
         capabilities.filter_map(|name| name.strip_prefix(Self::MISSING_ENCODER))
@@ -176,7 +172,6 @@ impl Inventories {
     }
 
     /// Lets the scheduler place renders by their fonts and codecs. Only the first call counts.
-    #[doc(hidden)]
     pub fn read_needs_with(&self, reader: NeedsReader) {
         self.reader.get_or_init(|| reader);
     }

@@ -37,7 +37,6 @@ mod leader;
 mod live;
 mod mailbox;
 mod node;
-#[doc(hidden)]
 pub mod offload;
 pub mod poll;
 pub mod ports;
@@ -54,18 +53,14 @@ pub mod testkit;
 mod tree;
 mod webhook_queue;
 
-#[doc(hidden)]
 pub use billing::Billing;
 pub use config::{Config, NodeConfig, Timings, WorkerCommand};
 pub use handle::{Observer, Ports, RootHandle, StartError, start, start_node};
 pub use inventory::{Inventories, Inventory, SPEECH_ADVICE, Service};
-#[doc(hidden)]
 pub use inventory::{Needs, NeedsReader};
 pub use live::{Health, NodeView};
 pub use progress::{JobProgress, ProgressBoard};
-#[doc(hidden)]
 pub use retry_after::RetryAfter;
-#[doc(hidden)]
 pub use slot::log::{forward as forward_worker_log, warning as worker_warning};
 pub use tree::ActorNode;
 pub use webhook_queue::{Schedule, Shares};

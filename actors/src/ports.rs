@@ -111,7 +111,6 @@ pub struct Assignment {
 
 /// What level 13 adds to an [`Assignment`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Extension {
     /// The cluster accepts [`TaskOutput::Deferred`] and [`Failure::SHORTCUT`].
     pub supports_stages: bool,
@@ -125,11 +124,9 @@ pub struct Extension {
     #[serde(skip)]
     pub meter: CostMeter,
     /// Where the host records a request to an external service.
-    #[doc(hidden)]
     #[serde(skip)]
     pub billing: Billing,
     /// Where the host records that a failed download is to wait for its origin.
-    #[doc(hidden)]
     #[serde(skip)]
     pub retry_after: RetryAfter,
 }

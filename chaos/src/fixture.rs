@@ -86,7 +86,6 @@ pub(crate) fn declares_codec_delay(encoders: &[&str]) -> bool {
 
 /// An ffmpeg command that writes one file, its last argument.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Fixture {
     /// The first ffmpeg on `PATH` that has the encoders and filters of the command.
     pub program: String,

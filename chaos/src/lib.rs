@@ -39,7 +39,6 @@ mod digest;
 pub mod event_stream;
 pub mod experiment;
 pub mod fake_clock;
-#[doc(hidden)]
 pub mod fixture;
 pub mod history;
 pub mod hosts;

@@ -22,7 +22,6 @@ pub const NAME: &str = "narrator";
 
 /// The provider's behaviour, and its record of calls.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Account {
     /// The status of every response during an outage.
     pub outage: Option<u16>,

@@ -18,7 +18,6 @@ use crate::digest::Digesting;
 use crate::model::ObjectKey;
 use crate::raft;
 
-#[doc(hidden)]
 pub use target::RestoreTarget;
 
 /// How the first line begins.
@@ -101,7 +100,6 @@ impl Backup {
     ///
     /// # Errors
     /// [`BackupError`], also for a state of a later build.
-    #[doc(hidden)]
     pub fn read(path: &Path) -> Result<(Self, BackupObjects), BackupError> {
         let mut file = BufReader::with_capacity(BUFFER, File::open(path)?);
         let mut head = String::new();
@@ -155,7 +153,6 @@ impl Backup {
 }
 
 /// Writes a backup with stored objects, one at a time. Nothing is left unless it finishes.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct BackupWriter<'a> {
     backup: &'a Backup,
@@ -223,7 +220,6 @@ impl<'a> BackupWriter<'a> {
 }
 
 /// The stored objects in a backup file.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct BackupObjects {
     file: File,

@@ -239,7 +239,6 @@ impl Coordinator {
     }
 
     /// The log time that the member in `data_dir` skipped when its clock was last corrected.
-    #[doc(hidden)]
     pub fn last_clock_jump(data_dir: &Path) -> Option<Range<LogTime>> {
         clock_jump::read(&data_dir.join("raft"))
     }

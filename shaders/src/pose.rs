@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use crate::filters::motion::streak::Streak;
 pub use crate::filters::motion::{Breakup, Distortion};
 use crate::programs::ramp::Wipe;
@@ -148,7 +147,6 @@ impl UnitPose {
     };
 
     /// Limits the values that an overshooting easing takes out of their range.
-    #[doc(hidden)]
     #[must_use]
     pub fn clamped(mut self) -> Self {
         self.scale = (self.scale.0.max(0.0), self.scale.1.max(0.0));
@@ -204,7 +202,6 @@ impl Pose {
     };
 
     /// Limits the values that an overshooting easing takes out of their range.
-    #[doc(hidden)]
     #[must_use]
     pub fn clamped(mut self) -> Self {
         self.scale = (self.scale.0.max(0.0), self.scale.1.max(0.0));

@@ -275,7 +275,6 @@ struct ServerFlags {
 }
 
 /// Reads the call, carries it out, and returns its exit status. `commit` is that of the build, for `--version`.
-#[doc(hidden)]
 pub fn run(commit: Option<&str>) -> ExitCode {
     let matches = version::command(commit).get_matches();
     let call = Call::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

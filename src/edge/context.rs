@@ -150,7 +150,6 @@ impl Edge {
     ///
     /// # Errors
     /// When the TLS library or its trust roots cannot be set up.
-    #[doc(hidden)]
     pub fn new(parts: Parts, fonts: &FontFiles) -> Result<Self, reqwest::Error> {
         let signer = Signer::new(parts.config.signing_keys.clone());
         let sender = Sender::new(parts.guard.clone(), parts.sealer.clone())?;

@@ -76,13 +76,10 @@ use framelane_store as store;
 use framelane_telemetry as telemetry;
 use framelane_webhook as webhook;
 
-#[doc(hidden)]
 pub use access::record_key_use;
 pub use access::{DrawnKey, Quota, RedisAddress, RedisError, WorkspaceQuota, draw_key};
-#[doc(hidden)]
 pub use acts::{record_acts, store_act};
 pub use admin::{key_description, remember_jobs};
-#[doc(hidden)]
 pub use batches::{delete_erased, erased_rows, feed_batches};
 pub use changes::publish_changes;
 pub use config::{Access, EdgeConfig, EdgeLimits, SigningKey};
@@ -94,8 +91,6 @@ pub use ports::{
     ActorBody, DifferingSetting, FormerSecretBody, MemberBody, NodeDetails, NodeHealth, NodeSight,
     ObservedProgress, Observer, Previewer, RaftBody,
 };
-#[doc(hidden)]
-#[doc(hidden)]
 pub use projects::assets_of_version;
 pub use renders::purge_render;
 pub use router::{admin_router, router};

@@ -65,7 +65,6 @@ impl Client {
     }
 
     /// When the certificates in use expire. It follows reloads.
-    #[doc(hidden)]
     pub fn certificate_expiry(&self) -> super::CertificateExpiry {
         self.shared.credentials.expiry()
     }

@@ -30,7 +30,6 @@ pub use identity::{Peer, node_name, role_called};
 pub use roles::require;
 pub use server::serve;
 pub use settings::{Cluster, Role};
-#[doc(hidden)]
 pub use tls::CertificateExpiry;
 
 use std::net::IpAddr;

@@ -73,7 +73,6 @@ pub(super) struct Tls {
 }
 
 /// The earliest expiry in each certificate file that a process has loaded.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default)]
 pub struct CertificateExpiry {
     /// Of the node's certificate and its intermediates.

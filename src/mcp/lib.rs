@@ -56,7 +56,6 @@ pub trait Backend: Send + Sync + 'static {
     fn call(&self, call: Call) -> impl Future<Output = anyhow::Result<Value>> + Send;
 
     /// Awaits a tool, which parses and serialises arguments and responses of any size.
-    #[doc(hidden)]
     fn run_tool<T: Send + 'static>(
         &self,
         tool: impl Future<Output = anyhow::Result<T>> + Send + 'static,

@@ -38,7 +38,6 @@ pub enum PixelFormat {
 
 impl Frame {
     /// A grey frame in the output's format, for trial encodes.
-    #[doc(hidden)]
     pub fn grey(width: u32, height: u32) -> Self {
         let plane = |divisor| {
             let (stride, rows) = (

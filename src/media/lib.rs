@@ -1,9 +1,7 @@
 //! Reading and writing media, behind traits: no `GStreamer` type appears in a signature.
 
-#[doc(hidden)]
 pub mod analysis;
 pub mod bitstream;
-#[doc(hidden)]
 #[cfg_attr(
     not(feature = "gst"),
     expect(dead_code, reason = "there is no encoder")
@@ -36,7 +34,6 @@ pub mod presentation;
 mod report;
 mod selection;
 pub mod sound;
-#[doc(hidden)]
 pub mod speech;
 pub mod stills;
 #[cfg(feature = "gst")]
@@ -53,7 +50,6 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use codec_frames::CodecFrames;
 pub use deep::luma_and_differences;
 pub use error::MediaError;
@@ -63,9 +59,7 @@ pub use report::{
     ColorReport, EditReport, NoticeReport, PictureReport, Report, SoundReport, TrackReport,
 };
 pub use selection::{CodecSelection, VideoDecoder, VideoEncoder};
-#[doc(hidden)]
 pub use selection::{CodecUse, SelectedCodecs};
-#[doc(hidden)]
 pub use window::{Window, WindowAxis};
 
 use framelane_model::composition::time::FrameRate;
@@ -102,7 +96,6 @@ pub trait FrameSource: Send {
     ///
     /// # Errors
     /// As [`FrameSource::frame`].
-    #[doc(hidden)]
     fn frame_or_nv12(&mut self, index: u64) -> Result<Frame, MediaError> {
         self.frame(index)
     }
@@ -112,13 +105,11 @@ pub trait FrameSource: Send {
     ///
     /// # Errors
     /// As [`FrameSource::frame`].
-    #[doc(hidden)]
     fn window(&mut self, _index: u64, _window: &Window) -> Result<Option<Frame>, MediaError> {
         Ok(None)
     }
 
     /// Tells it the new path of its file. Returns whether it can continue from there.
-    #[doc(hidden)]
     fn relocate(&mut self, _file: &Path) -> bool {
         false
     }
@@ -187,7 +178,6 @@ pub trait FrameSink: Send {
     fn push(&mut self, frame: &Frame) -> Result<(), MediaError>;
 
     /// Whether the encoder's input is NV12, so that such frames need no conversion.
-    #[doc(hidden)]
     fn takes_nv12(&self) -> bool {
         false
     }
@@ -263,9 +253,7 @@ pub struct Conformance {
 }
 
 /// How the frame of a PNG or JPEG render is encoded.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct ImageSettings {
     /// 1–100. `None`: PNG.
     pub jpeg_quality: Option<u8>,
@@ -407,7 +395,6 @@ pub trait MediaEngine: Send + Sync {
     ///
     /// # Errors
     /// When this engine mixes only as a whole.
-    #[doc(hidden)]
     fn audio_chunks(&self) -> Result<&dyn chunks::ChunkEngine, MediaError> {
         Err(unavailable("render.parallel_audio"))
     }
@@ -458,13 +445,11 @@ pub trait MediaEngine: Send + Sync {
     fn fingerprint(&self) -> String;
 
     /// The names of the output codecs for which it has no encoder.
-    #[doc(hidden)]
     fn missing_encoders(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
     /// Its selected codecs, if it can have any.
-    #[doc(hidden)]
     fn selected_codecs(&self) -> Option<&dyn SelectedCodecs> {
         None
     }

@@ -4,7 +4,6 @@ use crate::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer};
 
 impl Frame {
     /// Whether U and V alternate in one plane. Only methods that name NV12 return such frames.
-    #[doc(hidden)]
     pub fn is_nv12(&self) -> bool {
         matches!(self.format, PixelFormat::I420(_)) && self.planes.len() == 2
     }
@@ -13,7 +12,6 @@ impl Frame {
     ///
     /// # Errors
     /// When a plane is truncated.
-    #[doc(hidden)]
     pub fn deinterleaved(&self) -> Result<Self, MediaError> {
         if !self.is_nv12() {
             return Ok(self.clone());
@@ -29,7 +27,6 @@ impl Frame {
     ///
     /// # Errors
     /// When a plane is missing or truncated.
-    #[doc(hidden)]
     pub fn to_nv12(&self) -> Result<Self, MediaError> {
         if self.is_nv12() {
             return Ok(self.clone());

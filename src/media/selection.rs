@@ -98,7 +98,6 @@ impl VideoDecoder {
 /// A use of the selected codecs that can fall back to software by itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum CodecUse {
     /// H.264 output.
     EncodeH264,

@@ -9,12 +9,10 @@ use crate::composition::{Composition, Element};
 use crate::output::Holds;
 
 /// The task type, and the label of the pin, of background removal.
-#[doc(hidden)]
 pub const REMOVE_BACKGROUND: Label = Label::new("remove_background").expect("a valid label");
 
 /// Something that only some nodes can do.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Capability {
     /// Speech recognition.
     Transcription,
@@ -77,7 +75,6 @@ impl Capability {
 
 /// The speech engines that a request may use, known before it is validated: a superset of those in
 /// [`Composition::capabilities`].
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SpeechUse {
     /// The recognition model.
@@ -126,7 +123,6 @@ fn has_field(value: &Value, name: &str) -> bool {
     }
 }
 
-#[doc(hidden)]
 impl Composition {
     /// The capabilities that it needs, each with the path of the first field that asks for it.
     pub fn capabilities(&self) -> BTreeMap<Capability, String> {

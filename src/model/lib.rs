@@ -11,17 +11,14 @@
 //! - [`plan`]: a timeline cut into segments.
 //! - [`preview`]: a request for single frames, and its result.
 
-#[doc(hidden)]
 pub mod capability;
 pub mod charset;
 pub mod composition;
-#[doc(hidden)]
 pub mod faces;
 pub mod output;
 pub mod plan;
 pub mod preview;
 pub mod scene;
-#[doc(hidden)]
 pub mod speech;
 pub mod template;
 pub mod timeline;

@@ -20,13 +20,11 @@ use self::token::Token;
 /// The spoken form of each of the consecutive `items` of a text, in American English. No ASCII digits are left.
 ///
 /// An item is usually a word with its punctuation and trailing whitespace, both of which are kept.
-#[doc(hidden)]
 pub fn english(items: &[String]) -> Vec<String> {
     english_in(Dialect::American, items)
 }
 
 /// As [`english`], in a dialect.
-#[doc(hidden)]
 pub fn english_in(dialect: Dialect, items: &[String]) -> Vec<String> {
     let indentation = |item: &String| item[..item.len() - item.trim_start().len()].to_owned();
     let mut spoken: Vec<String> = items.iter().map(indentation).collect();
@@ -45,7 +43,6 @@ pub fn english_in(dialect: Dialect, items: &[String]) -> Vec<String> {
 }
 
 /// Whether `word` probably starts a sentence when it follows the dot of an abbreviation.
-#[doc(hidden)]
 pub fn opens_sentence(word: &str) -> bool {
     reader::OPENERS.contains(word)
 }

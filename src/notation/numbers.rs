@@ -47,7 +47,6 @@ const ORDINAL_ENDINGS: [(&str, &str); 8] = [
 ];
 
 /// How numbers are worded.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Dialect {
     /// "One hundred five".

@@ -271,7 +271,6 @@ pub fn decode_image(file: &Path, max_pixels: u64) -> Result<Still, RenderError> 
 ///
 /// # Errors
 /// As [`decode_image`].
-#[doc(hidden)]
 pub fn is_damaged_image(file: &Path, max_pixels: u64) -> Result<bool, RenderError> {
     if is_svg(file) || is_gif(file) {
         return Ok(decode_image(file, max_pixels)?.is_damaged);

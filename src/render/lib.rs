@@ -16,7 +16,6 @@ mod icc;
 pub mod image;
 mod jpeg;
 pub mod lut;
-#[doc(hidden)]
 pub mod matte;
 mod need;
 mod nested;
@@ -35,22 +34,17 @@ mod stage;
 mod testing;
 pub mod text;
 mod video_window;
-#[doc(hidden)]
 pub mod waveform;
 pub mod yuv;
 
 pub use adapter::{Adapter, AdapterKind};
 pub use backend::Backend;
 pub use graph::Graph;
-#[doc(hidden)]
 pub use nested::NestedScene;
 pub use pixels::{i420_frame, rgba_frame};
-#[doc(hidden)]
 pub use shown_size::shown_size;
 pub use stage::Stage;
-#[doc(hidden)]
 pub use stage::StillCache;
-#[doc(hidden)]
 pub use video_window::video_window;
 
 use std::sync::Arc;
@@ -78,10 +72,8 @@ pub struct Picture {
     /// The table that its colours are looked up in.
     pub table: Option<Arc<Table>>,
     /// The scene that it shows, if that is not drawn yet. `frame` then has no planes.
-    #[doc(hidden)]
     pub nested: Option<Arc<NestedScene>>,
     /// Replaces the layer's `part` if `frame` is a window of the source. It may extend beyond the frame.
-    #[doc(hidden)]
     pub crop: Option<Rect>,
 }
 
@@ -99,12 +91,10 @@ pub struct Part {
     /// How far above that its character ends, and how far below it the baseline lies.
     pub reach: (f64, f64),
     /// The unit that it moves with in each of the layer's splits.
-    #[doc(hidden)]
     pub split_units: [Option<PartUnit>; framelane_model::scene::TextSplit::MAX],
 }
 
 /// The character, word or line that a part moves with.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct PartUnit {
     /// Its index in its split.
@@ -248,7 +238,6 @@ pub trait Compositor: Send {
     ///
     /// # Errors
     /// As [`Compositor::draw`].
-    #[doc(hidden)]
     fn begin_nv12(
         &mut self,
         graph: &Graph,
@@ -279,20 +268,16 @@ pub trait Compositor: Send {
     fn fingerprint(&self) -> String;
 
     /// Evicts all that it has cached of earlier frames.
-    #[doc(hidden)]
     fn clear_caches(&mut self);
 
     /// The GPU traffic since the previous call.
-    #[doc(hidden)]
     fn take_traffic(&mut self) -> GpuTraffic {
         GpuTraffic::default()
     }
 }
 
 /// The traffic between the host and a GPU.
-#[doc(hidden)]
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GpuTraffic {
     /// Queue submissions.
     pub submits: u64,

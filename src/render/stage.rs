@@ -120,7 +120,6 @@ impl Stage {
     }
 
     /// The same, with the stills that earlier stages have left in `cache`. Call it after [`Stage::with_stills_kept`].
-    #[doc(hidden)]
     #[must_use]
     pub fn with_still_cache(mut self, cache: StillCache) -> Self {
         self.stills

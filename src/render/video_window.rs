@@ -115,7 +115,6 @@ fn oversampled(shown: f64, crop: [f64; 2]) -> Option<WindowAxis> {
 
 impl Picture {
     /// Declares that the frame holds only `window` of the layer's source.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_window(self, window: &Window) -> Self {
         let mut hasher = DefaultHasher::new();

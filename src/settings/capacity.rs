@@ -137,7 +137,6 @@ fn count(number: impl TryInto<u32>) -> u32 {
 
 impl Settings {
     /// The machine's memory in bytes, or the cgroup's limit if that is lower.
-    #[doc(hidden)]
     pub fn machine_memory() -> u64 {
         MACHINE.memory
     }

@@ -10,7 +10,6 @@ use crate::worker::OnnxModel;
 /// The runtime of voices, face detection and background removal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Models {
     /// The path of the ONNX Runtime library; empty: the package's, the user's or the system's.
     pub runtime: PathBuf,

@@ -34,7 +34,6 @@ pub fn project_version(project: ProjectId, version: u32, ulid: u128) -> ObjectKe
 }
 
 /// The version number in a key of [`project_version`] or [`batch_version`].
-#[doc(hidden)]
 pub fn version_of(key: &ObjectKey) -> Option<u32> {
     key.0.rsplit_once('/')?.1.split_once('-')?.0.parse().ok()
 }
@@ -50,13 +49,11 @@ pub fn batch_details(batch: BatchId) -> ObjectKey {
 }
 
 /// The prefix of one batch's objects.
-#[doc(hidden)]
 pub fn batch_prefix(batch: BatchId) -> String {
     format!("{BATCHES}{batch}/")
 }
 
 /// The input and the details of a batch after `version` erasures. Those that race differ in `ulid`.
-#[doc(hidden)]
 pub fn batch_version(batch: BatchId, version: u32, ulid: u128) -> [ObjectKey; 2] {
     ["input", "details"].map(|name| {
         ObjectKey(format!(
@@ -87,7 +84,6 @@ pub fn marker() -> ObjectKey {
 }
 
 /// An empty object that shows that the speech provider whose settings have this digest has responded at some time.
-#[doc(hidden)]
 pub fn provider_responded(settings: Digest) -> ObjectKey {
     ObjectKey(format!("{MARKERS}provider-1-{settings}"))
 }
@@ -98,7 +94,6 @@ pub fn cleaned(files: &str) -> ObjectKey {
 }
 
 /// An empty object that records the removal of a workspace's unmarked speech cache entries.
-#[doc(hidden)]
 pub fn speech_swept(workspace: &str) -> ObjectKey {
     ObjectKey(format!("{MARKERS}speech-swept-v1/{workspace}"))
 }
@@ -112,65 +107,53 @@ pub fn cluster(id: &str) -> ObjectKey {
 }
 
 /// The prefix of [`heartbeat`] keys.
-#[doc(hidden)]
 pub const HEARTBEATS: &str = "markers/heartbeat-v1-";
 
 /// An object with a recent applied log index of a cluster's leader. It is the only heartbeat of version 0.1.3.
-#[doc(hidden)]
 pub fn heartbeat(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{HEARTBEATS}{cluster}"))
 }
 
 /// The keys over which a periodic write rotates. A versioned bucket limits the versions of one key.
-#[doc(hidden)]
 pub const ROTATED_KEYS: u64 = 16;
 
 /// The object for a leader's heartbeat number `sequence`.
-#[doc(hidden)]
 pub fn beat(cluster: &str, sequence: u64) -> ObjectKey {
     ObjectKey(format!("{HEARTBEATS}{cluster}.{}", sequence % ROTATED_KEYS))
 }
 
 /// The prefix of [`takeover`] keys.
-#[doc(hidden)]
 pub const TAKEOVERS: &str = "markers/takeover-v1-";
 
 /// An object with the ID of the restored cluster that took the store over from `cluster`. It is never deleted.
-#[doc(hidden)]
 pub fn takeover(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{TAKEOVERS}{cluster}"))
 }
 
 /// An object with the operator's choice whether restores repeat the acts of `cluster`: `repeat` or `ignore`.
-#[doc(hidden)]
 pub fn acts_choice(cluster: &str) -> ObjectKey {
     ObjectKey(format!("{MARKERS}acts-choice-v1-{cluster}"))
 }
 
 /// An object with the spans of log time that corrections of the clock have skipped, as JSON.
-#[doc(hidden)]
 pub fn clock_jumps() -> ObjectKey {
     ObjectKey(format!("{MARKERS}clock-jumps-v1"))
 }
 
 /// An object with the Unix time of the last backup, in milliseconds.
-#[doc(hidden)]
 pub fn last_backup() -> ObjectKey {
     ObjectKey(format!("{MARKERS}backup-v1"))
 }
 
 /// The prefix of [`act`] keys. It is outside [`MARKERS`], which leaders list every minute.
-#[doc(hidden)]
 pub const ACTS: &str = "acts-v1/";
 
 /// An empty object that records an act of `cluster`, such as a revocation, for restores. It is never deleted.
-#[doc(hidden)]
 pub fn act(cluster: &str, act: &dyn std::fmt::Display) -> ObjectKey {
     ObjectKey(format!("{ACTS}{cluster}/{act}"))
 }
 
 /// The cluster and the act in the key of an [`act`].
-#[doc(hidden)]
 pub fn act_of(key: &ObjectKey) -> Option<(&str, &str)> {
     key.0.strip_prefix(ACTS)?.split_once('/')
 }
@@ -183,7 +166,6 @@ pub fn probe() -> ObjectKey {
 }
 
 /// The next key for a [`probe`] that is repeated.
-#[doc(hidden)]
 pub fn next_probe() -> ObjectKey {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let slot = COUNT.fetch_add(1, Ordering::Relaxed) % ROTATED_KEYS;
@@ -234,7 +216,6 @@ pub fn fetched(job: JobId, epoch: Epoch) -> ObjectKey {
 }
 
 /// The sources that a render's fetch had stored when it began to wait for an origin, in the format of [`fetched`].
-#[doc(hidden)]
 pub fn fetched_so_far(job: JobId) -> ObjectKey {
     ObjectKey(format!(
         "jobs/{job}/{}/so-far-v1.json",
@@ -243,7 +224,6 @@ pub fn fetched_so_far(job: JobId) -> ObjectKey {
 }
 
 /// The speech that was synthesised for a job's request. Every attempt finds it here.
-#[doc(hidden)]
 pub fn recording(job: JobId, request: Digest) -> ObjectKey {
     ObjectKey(format!("jobs/{job}/recordings/{request}"))
 }
@@ -260,14 +240,12 @@ pub fn attempt(job: JobId, kind: TaskKind, epoch: Epoch, extension: &str) -> Obj
 
 /// The key of an output that has a subtitle file. It holds that file's key, size and digest, so the commit of the
 /// output also commits the file, and a lost file differs from none. This is a stored format.
-#[doc(hidden)]
 pub fn output_with_captions(captions: &ObjectRef, extension: &str) -> ObjectKey {
     let ObjectRef { key, sha256, size } = captions;
     ObjectKey(format!("{key}.captions-{size}-{sha256}.{extension}"))
 }
 
 /// The subtitle file of an output, if its key is from [`output_with_captions`].
-#[doc(hidden)]
 pub fn captions_of(output: &ObjectRef) -> Option<ObjectRef> {
     let (stem, _extension) = output.key.0.rsplit_once('.')?;
     let (key, description) = stem.rsplit_once(".captions-")?;
@@ -296,7 +274,6 @@ pub fn owner_of(key: &ObjectKey) -> Option<AssetId> {
 
 /// The digest in the key of a [`source`] or an [`asset_source`]: that of its content, or a random one if it was stored
 /// while it arrived.
-#[doc(hidden)]
 pub fn digest_of(key: &ObjectKey) -> Option<Digest> {
     parse_digest(key.0.strip_prefix(SOURCES)?.split('.').next()?)
 }
@@ -380,7 +357,6 @@ pub(crate) fn indexed_source(index: &ObjectKey) -> Option<(Digest, ObjectKey)> {
 pub const SEGMENTS: &str = "segments/";
 
 /// The prefix of a workspace's cached segments, audio, speech and faces.
-#[doc(hidden)]
 pub fn cache_prefix(workspace: &str) -> String {
     format!("{SEGMENTS}{workspace}/")
 }

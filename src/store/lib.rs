@@ -1,10 +1,8 @@
 //! The object store: where everything big lives. Keys are server-made.
 
-#[doc(hidden)]
 pub mod blocks;
 mod bulk;
 pub mod fetch;
-#[doc(hidden)]
 pub mod job_objects;
 pub mod keys;
 mod landing;
@@ -21,13 +19,9 @@ pub mod s3;
 pub mod segment_cache;
 mod sha256;
 pub mod source_cache;
-#[doc(hidden)]
 pub mod speech_cache;
-#[doc(hidden)]
 pub mod sweep;
-#[doc(hidden)]
 pub mod traffic;
-#[doc(hidden)]
 pub mod unmarked_speech;
 
 use std::ops::Range;
@@ -46,7 +40,6 @@ pub use local::{LocalStore, hash_file};
 pub use marks::{Marks, Purpose};
 pub use moving::moving_file;
 pub use open::{Location, open, probe, probe_once};
-#[doc(hidden)]
 pub use outage::Outage;
 pub use parts::read_verified;
 pub use prompt::PromptStore;
@@ -219,7 +212,6 @@ pub trait ObjectStore: Send + Sync + 'static {
 }
 
 /// `store` without long retries.
-#[doc(hidden)]
 pub fn fail_fast(store: &dyn ObjectStore) -> &dyn ObjectStore {
     store.fail_fast().unwrap_or(store)
 }

@@ -6,7 +6,6 @@ use crate::StoreError;
 
 /// A fault of the whole store. As a [`StoreError`] it is an [outage](StoreError::is_outage), so tasks wait for its end.
 #[derive(Debug, Clone, thiserror::Error)]
-#[non_exhaustive]
 pub enum Outage {
     /// The store has none of the cluster's files.
     #[error("{}", self.summary())]

@@ -71,7 +71,6 @@ async fn read_part(
 ///
 /// # Errors
 /// When the store fails.
-#[doc(hidden)]
 pub async fn read_verified(
     store: Arc<dyn ObjectStore>,
     object: ObjectRef,

@@ -180,7 +180,6 @@ struct Stored {
 /// Evicts the entries among the cache's `objects`, least recently used first, until the rest fit `max_bytes`, none was last
 /// used before `used_since` by the store's clock, and the disk has space for uploads. Returns the bytes that remain. An
 /// entry that `sweep` cannot delete displaces others only if the disk is short of space.
-#[doc(hidden)]
 pub async fn trim(
     sweep: &Sweep,
     store: &dyn ObjectStore,

@@ -78,7 +78,6 @@ pub fn start_logging(format: LogFormat, filter: &str) -> Result<(), TelemetryErr
 }
 
 /// Sends a worker's own warnings to standard error as `WARN message`. Its node adds the time and the job.
-#[doc(hidden)]
 pub fn start_worker_logging() {
     let lines = tracing_subscriber::fmt::layer()
         .without_time()

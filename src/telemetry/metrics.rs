@@ -2,7 +2,6 @@
 //! what a client sends and never from an id.
 #![expect(clippy::disallowed_macros, reason = "the one file that names metrics")]
 
-#[doc(hidden)]
 pub mod operations;
 
 use std::time::Duration;
@@ -336,13 +335,11 @@ pub fn frames_made(path: &'static str, count: u64) {
 }
 
 /// A finished segment took this CPU time in `stage`.
-#[doc(hidden)]
 pub fn stage_cpu(stage: &'static str, time: Duration) {
     histogram!(STAGE_CPU, "stage" => stage).record(time);
 }
 
 /// GPU queue submissions, and the bytes uploaded and read back.
-#[doc(hidden)]
 pub fn gpu_traffic(submits: u64, bytes_up: u64, bytes_down: u64) {
     counter!(GPU_SUBMITS).increment(submits);
     counter!(GPU_TRANSFER_BYTES, "direction" => "up").increment(bytes_up);
@@ -350,35 +347,33 @@ pub fn gpu_traffic(submits: u64, bytes_up: u64, bytes_down: u64) {
 }
 
 /// `role` is `decoder` or `encoder`.
-#[doc(hidden)]
 pub fn codec_frames(role: &'static str, implementation: &'static str, count: u64) {
     counter!(CODEC_FRAMES, "role" => role, "implementation" => implementation).increment(count);
 }
 
 /// `cache` is `source`, `segment`, `audio`, `audio_mix`, `audio_encode`, `transcribe`, `speak` or `faces`.
-#[doc(hidden)]
 pub fn cache_hit(cache: &'static str, bytes: u64) {
     counter!(CACHE_HITS, "cache" => cache).increment(1);
     counter!(CACHE_HIT_BYTES, "cache" => cache).increment(bytes);
 }
 
-#[doc(hidden)]
+/// Counts a lookup that `cache` could not serve.
 pub fn cache_miss(cache: &'static str) {
     counter!(CACHE_MISSES, "cache" => cache).increment(1);
 }
 
-#[doc(hidden)]
+/// Counts the bytes that were added to `cache`.
 pub fn cache_filled(cache: &'static str, bytes: u64) {
     counter!(CACHE_FILL_BYTES, "cache" => cache).increment(bytes);
 }
 
+/// Sets the current size of `cache`.
 #[expect(clippy::cast_precision_loss, reason = "gauges are doubles")]
-#[doc(hidden)]
 pub fn cache_size(cache: &'static str, bytes: u64) {
     gauge!(CACHE_BYTES, "cache" => cache).set(bytes as f64);
 }
 
-#[doc(hidden)]
+/// Counts a frame that was drawn for a preview.
 pub fn preview_frame() {
     counter!(PREVIEW_FRAMES).increment(1);
 }
@@ -407,14 +402,12 @@ pub fn nodes(ready: u32, slots: u32, busy: u32) {
 
 /// The demand for render slots, and whether the pool may be empty without it.
 #[expect(clippy::cast_precision_loss, reason = "gauges are doubles")]
-#[doc(hidden)]
 pub fn demand(slots_wanted: usize, scale_to_zero: bool) {
     gauge!(SLOTS_WANTED).set(slots_wanted as f64);
     gauge!(SCALE_TO_ZERO).set(f64::from(scale_to_zero));
 }
 
 /// The result of a readiness check.
-#[doc(hidden)]
 pub fn ready(check: &'static str, passes: bool) {
     gauge!(READY, "check" => check).set(f64::from(passes));
 }

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// CPU time and traffic of one attempt.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Cost {
     /// CPU time of its child processes, and its share of the node's own, in microseconds.
     pub cpu_micros: u64,
@@ -57,7 +56,6 @@ impl PartialEq for CostMeter {
 impl Eq for CostMeter {}
 
 /// The CPU time of all threads of a process that has not been reaped, in steps of 10 ms.
-#[doc(hidden)]
 pub fn process_cpu_time(pid: u32) -> Option<Duration> {
     /// `USER_HZ` is 100.
     const TICK_MILLIS: u64 = 10;

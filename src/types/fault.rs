@@ -28,19 +28,15 @@ pub enum Fault {
 
 impl Failure {
     /// The `path` of a failure because fetched sources are gone.
-    #[doc(hidden)]
     pub const SOURCES: &str = "sources";
 
     /// The `path` with which the leader asks for a plan on another fingerprint.
-    #[doc(hidden)]
     pub const FINGERPRINT: &str = "fingerprint";
 
     /// The `code` with which the leader asks for a wait for an origin. It keeps its `path`, the source's field.
-    #[doc(hidden)]
     pub const ORIGIN: &str = "source_unavailable";
 
     /// Whose fault it is, if a task of this `kind` has met it.
-    #[doc(hidden)]
     pub fn fault(&self, kind: TaskKind) -> Fault {
         let is_download = matches!(kind, TaskKind::Fetch | TaskKind::Ingest);
         match self.path.as_deref() {
@@ -62,7 +58,6 @@ impl Failure {
     }
 
     /// Whether a lack of memory may have caused it. Earlier builds report only the signal of an OOM kill.
-    #[doc(hidden)]
     pub fn is_of_memory(&self) -> bool {
         self.code == "limit_exceeded"
             || self.message.contains("render.worker_memory")

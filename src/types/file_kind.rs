@@ -4,15 +4,11 @@
 //! containers its format. Written by hand because the crate `infer` knows neither transport
 //! streams nor RF64, AIFF-C and most headers of MPEG audio.
 
-#[doc(hidden)]
 pub mod adts;
-#[doc(hidden)]
 pub mod mp3;
-#[doc(hidden)]
 pub mod search;
 
 /// The remedy for a file that is not recognised. It is short, because the state truncates messages at 192 bytes.
-#[doc(hidden)]
 pub const SUPPORTED: &str = "use MP4, MOV, MKV, WebM, AVI, TS, MPG, MP3, AAC, M4A, WAV, AIFF, FLAC, Ogg, PNG, JPEG, WebP, GIF, \
     TIFF, BMP, AVIF, HEIC or SVG";
 
@@ -132,14 +128,12 @@ pub fn is_heif(head: &[u8]) -> bool {
 }
 
 /// Whether a file is a BMP image. The length of its second header distinguishes it from text.
-#[doc(hidden)]
 #[must_use]
 pub fn is_bmp(head: &[u8]) -> bool {
     head.starts_with(b"BM") && matches!(head.get(14..18), Some([12..=124, 0, 0, 0]))
 }
 
 /// Up to `max` bytes of the content of a gzip file, as far as `bytes` has them. `None`: it is not gzip.
-#[doc(hidden)]
 #[must_use]
 pub fn gunzipped(bytes: &[u8], max: u64) -> Option<Vec<u8>> {
     use std::io::Read as _;
@@ -175,7 +169,6 @@ pub fn is_svg(head: &[u8]) -> bool {
 }
 
 /// Whether a text has ASS or SSA subtitles.
-#[doc(hidden)]
 #[must_use]
 pub fn is_ass(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());

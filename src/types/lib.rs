@@ -8,7 +8,6 @@ mod access;
 mod asset;
 mod cost;
 pub mod disk_space;
-#[doc(hidden)]
 pub mod fault;
 pub mod file_kind;
 mod frames;
@@ -51,10 +50,8 @@ pub use webhook::{
     Delivery, DeliveryAttempt, DeliveryLease, DeliveryStatus, Disabled, Endpoint, Event, EventKind,
     Sealed, Secret, Subject, Target,
 };
-#[doc(hidden)]
 pub use workspace::{KeyRestrictions, KeyScope, QuotaOverrides, WorkspaceChange, WorkspaceStatus};
 
 /// The first bytes of an excerpt, version 1: some byte ranges of a longer file. Big-endian `u64`s follow: that file's
 /// length, then the offset and length of each range before its bytes.
-#[doc(hidden)]
 pub const EXCERPT_MAGIC: [u8; 8] = *b"FLEXCPT1";

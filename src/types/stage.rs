@@ -71,7 +71,6 @@ impl From<Label> for String {
 
 /// Tasks of one kind that run concurrently.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Stage {
     /// The kind of work.
     pub label: Label,
@@ -99,7 +98,6 @@ impl Stage {
 
     /// A stage without tasks. The prepare that asks for it runs again immediately, and from then on the job's prepare and
     /// segments need `requirement`. Nothing reads `payload`.
-    #[doc(hidden)]
     pub fn pin(label: Label, payload: ObjectRef, requirement: Requirement) -> Self {
         Self {
             requirement: Some(requirement),
@@ -108,7 +106,6 @@ impl Stage {
     }
 
     /// The requirement, if it is a [`Self::pin`].
-    #[doc(hidden)]
     pub fn as_pin(&self) -> Option<&Requirement> {
         self.requirement.as_ref().filter(|_| self.tasks == 0)
     }
@@ -125,7 +122,6 @@ impl Stage {
 
 /// A capability that only some nodes have.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Requirement {
     /// Its name in a node's inventory.
     pub capability: String,
@@ -146,13 +142,11 @@ impl Requirement {
     }
 
     /// The same for one `version` of the capability. A node announces both names.
-    #[doc(hidden)]
     pub fn of_version(&self, version: impl fmt::Display) -> Self {
         Self::new(&format!("{}@{version}", self.capability), &self.advice)
     }
 
     /// The same for any version.
-    #[doc(hidden)]
     pub fn of_any_version(&self) -> Self {
         let name = self.capability.split('@').next().unwrap_or_default();
         Self::new(name, &self.advice)

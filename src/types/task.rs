@@ -41,7 +41,6 @@ impl TaskKind {
     }
 
     /// Whether it is a call: an auxiliary task without a slot, which waits for an external service.
-    #[doc(hidden)]
     pub fn is_call(self) -> bool {
         matches!(self, Self::Auxiliary(task) if !task.takes_slot)
     }

@@ -8,10 +8,7 @@ mod sign;
 
 use framelane_store as store;
 
-#[doc(hidden)]
 pub use seal::stored_secrets;
 pub use seal::{SEALING_KEY_FILE, SealError, Sealer};
-#[doc(hidden)]
 pub use send::{Message, Sender};
-#[doc(hidden)]
 pub use sign::{KeyForm, fresh_secret, text_of};

@@ -53,14 +53,12 @@ impl Sealer {
     }
 
     /// The names of the secrets that only open.
-    #[doc(hidden)]
     pub fn former(&self) -> impl Iterator<Item = &str> {
         self.former.iter().map(|(name, _)| name.as_str())
     }
 
     /// The name of the former secret that `sealed` was sealed with; `None`: it was the present one, or one
     /// that this process does not know.
-    #[doc(hidden)]
     pub fn former_of(&self, sealed: &Sealed) -> Option<&str> {
         if open(&self.cipher, sealed).is_some() {
             return None;
@@ -71,7 +69,6 @@ impl Sealer {
     }
 
     /// Seals `secret`: a nonce, then the encrypted bytes.
-    #[doc(hidden)]
     pub fn seal(&self, secret: &[u8]) -> Sealed {
         let nonce: [u8; NONCE] = rand::random();
         let sealed = self
@@ -82,7 +79,6 @@ impl Sealer {
     }
 
     /// Opens what [`Sealer::seal`] made.
-    #[doc(hidden)]
     pub fn open(&self, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
         let former = self.former.iter().map(|(_, cipher)| cipher);
         let mut ciphers = [&self.cipher].into_iter().chain(former);

@@ -61,7 +61,6 @@ impl Sender {
     ///
     /// # Errors
     /// Why there is no status. The text discloses nothing about the internal network.
-    #[doc(hidden)]
     pub async fn send(
         &self,
         message: &Message<'_>,

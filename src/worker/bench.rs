@@ -25,7 +25,9 @@ const MAX_COMPOSITE_TIME: Duration = Duration::from_secs(2);
 /// Seconds per frame.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct Cost {
+    /// Elapsed time.
     pub wall: f64,
+    /// CPU time.
     pub cpu: f64,
 }
 

@@ -12,7 +12,6 @@
 //! - [`fingerprint`]: what the output of a node depends on; `golden`: the render that shows it.
 
 mod audio;
-#[doc(hidden)]
 pub mod bench;
 mod caches;
 mod carried;
@@ -23,7 +22,6 @@ mod difference;
 mod ducking;
 mod face_detector;
 mod faces;
-#[doc(hidden)]
 pub mod failure;
 pub mod fingerprint;
 mod finish;
@@ -39,13 +37,11 @@ mod node_codecs;
 mod onnx;
 pub mod order;
 mod peak_memory;
-#[doc(hidden)]
 pub mod people;
 mod prepare;
 mod preview;
 pub mod program;
 mod proof;
-#[doc(hidden)]
 pub mod qualify;
 pub mod sandbox;
 pub mod scratch;
@@ -68,12 +64,9 @@ use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
 
-#[doc(hidden)]
 pub use difference::Difference;
 pub use host::{Bucket, Host, HostSettings};
-#[doc(hidden)]
 pub use node_codecs::NodeCodecs;
-#[doc(hidden)]
 pub use onnx::OnnxModel;
 pub use settings::WorkerSettings;
 pub use stages::StageTimes;

@@ -68,19 +68,19 @@ pub enum Order {
     /// Only confirm: the node does the work.
     Confirm,
     /// One step of audio in chunks.
-    #[doc(hidden)]
     AudioStep(AudioOrder, AudioStep),
     /// Find the faces and cuts in a section of a source.
-    #[doc(hidden)]
     Faces {
+        /// The video or image.
         source: FetchedSource,
+        /// The part to analyse.
         section: Section,
+        /// The file for the result.
         out: PathBuf,
     },
 }
 
 /// [`Order::AudioStep`].
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AudioStep {
     /// Mix the chunk with this index.
@@ -273,7 +273,6 @@ pub enum Made {
         #[serde(default)]
         cpu: super::StageTimes,
         /// Their GPU traffic.
-        #[doc(hidden)]
         #[serde(default)]
         gpu: crate::render::GpuTraffic,
     },
@@ -323,14 +322,16 @@ pub enum Made {
         warnings: Vec<Warning>,
     },
     /// The audio needs these chunks encoded first.
-    #[doc(hidden)]
     EncodesNeeded(Vec<Encode>),
     /// Prepare needs these sections analysed first, each with the digest of its source's object.
-    #[doc(hidden)]
     FacesNeeded(Vec<(Digest, Section)>),
-    /// The result of an auxiliary task, and whether it lacks frames that the whole source may have.
-    #[doc(hidden)]
-    Auxiliary { file: PathBuf, is_partial: bool },
+    /// An auxiliary task has finished.
+    Auxiliary {
+        /// Its result.
+        file: PathBuf,
+        /// Whether that lacks frames which the whole source may have.
+        is_partial: bool,
+    },
     /// The answer to [`Order::Confirm`].
     Confirmed,
     /// What an upload or import is.
@@ -363,7 +364,6 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, serde_json::Error>
 ///
 /// # Errors
 /// As [`encode`].
-#[doc(hidden)]
 pub fn encode_with_late<T: Serialize>(
     value: &T,
     late: Option<&LateRequest>,
@@ -378,7 +378,6 @@ pub fn encode_with_late<T: Serialize>(
 ///
 /// # Errors
 /// As [`decode`].
-#[doc(hidden)]
 pub fn decode_with_late<T: DeserializeOwned>(
     bytes: &[u8],
 ) -> Result<(T, Option<LateRequest>), serde_json::Error> {

@@ -93,7 +93,6 @@ pub(super) async fn ask<T: DeserializeOwned>(
 }
 
 /// Gives this process the program's name in process lists; the kernel took it from [`OWN`].
-#[doc(hidden)]
 pub fn set_process_name() {
     // Only for people; a kernel that refuses leaves `exe`.
     let _ = rustix::thread::set_name(c"framelane");

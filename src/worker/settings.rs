@@ -77,13 +77,10 @@ pub struct WorkerSettings {
     /// The list of font files beside the bundled ones: made once by the node, read by every worker.
     pub fonts: Option<PathBuf>,
     /// The files of face detection, if the node has them.
-    #[doc(hidden)]
     pub faces: Option<super::OnnxModel>,
     /// Those of background removal.
-    #[doc(hidden)]
     pub people: Option<super::OnnxModel>,
     /// The node and its data end with one CLI command, so nothing compares its fingerprint or downloads its thumbnails.
-    #[doc(hidden)]
     pub is_one_shot: bool,
 }
 
@@ -203,7 +200,6 @@ impl WorkerSettings {
     }
 
     /// Whether a GPU decodes or encodes.
-    #[doc(hidden)]
     pub fn has_hardware_codecs(&self) -> bool {
         self.uses_cuda() || self.uses_va()
     }

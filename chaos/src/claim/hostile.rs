@@ -55,7 +55,6 @@ pub async fn check(bench: &Bench, scale: Scale) -> Result<Figures> {
 ///
 /// # Errors
 /// As [`check`].
-#[doc(hidden)]
 pub async fn check_cluster(bench: &Bench, scale: Scale) -> Result<Figures> {
     let mut findings = Findings::default();
     attack_cluster(bench, scale, &mut findings).await;

@@ -19,7 +19,6 @@ pub mod forgetting;
 pub mod forming;
 pub mod frame_exactness;
 pub mod growth;
-#[doc(hidden)]
 pub mod history;
 pub mod hostile;
 pub mod idempotency;

@@ -12,7 +12,6 @@ use crate::raft;
 const REPLACED: &str = "raft.replaced-";
 
 /// A locked `raft/`. The lock file never moves, so a server that its supervisor restarts stays out until the end.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct RestoreTarget {
     directory: PathBuf,

@@ -19,7 +19,6 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
-#[doc(hidden)]
 pub use erasure::InputReplacement;
 pub use outcome::{BatchOutcome, Granted, Outcome, Rejection, RoundOutcome};
 pub use retention::{Retention, Trim};
@@ -27,7 +26,6 @@ pub use round::{AttemptCost, Grant, Release, ReleaseCause, Report, Round};
 pub use stamped::Stamped;
 pub(crate) use stamped::WithoutRan;
 pub use webhooks::{DeliveryResult, DeliveryRound, DeliveryVerdict, Resealed};
-#[doc(hidden)]
 pub use workspace_erasure::{ErasureStep, RecordId};
 
 use crate::model::{

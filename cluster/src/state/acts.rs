@@ -19,7 +19,6 @@ use crate::model::{
 const MAX_ACTS: usize = 100_000;
 
 /// An applied act. Its text form is a stored format.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Act {
     /// Its log entry.
@@ -151,7 +150,6 @@ impl State {
     }
 
     /// The acts that this process applied after `index`, oldest first.
-    #[doc(hidden)]
     pub fn acts_after(&self, index: LogIndex) -> Vec<Act> {
         let newer = self.acts.0.iter().rev().take_while(|act| act.index > index);
         let mut acts: Vec<Act> = newer.cloned().collect();
@@ -160,7 +158,6 @@ impl State {
     }
 
     /// Applies a command to the state of a backup, as its next log entry and at its time.
-    #[doc(hidden)]
     pub fn amend(&mut self, command: Command) -> Outcome {
         let stamped = Stamped {
             at: self.now,
@@ -174,7 +171,6 @@ impl State {
     ///
     /// # Errors
     /// A warning for the operator, if the act cannot be repeated.
-    #[doc(hidden)]
     pub fn repeat(&mut self, act: &Act) -> Result<Option<String>, String> {
         let (verb, subject) = act.verb_and_subject();
         let rotated = |owner: String| {

@@ -62,7 +62,6 @@ impl RenderBatch {
     }
 
     /// The number of admitted rows with `status`. Reads no row before the first unfinished one.
-    #[doc(hidden)]
     pub fn count_rows(&self, status: JobStatus) -> usize {
         let completed = self.completed as usize;
         let failed = self.failed as usize;

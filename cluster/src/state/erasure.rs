@@ -12,7 +12,6 @@ const ERASED: &str = "the message was erased with its row";
 
 impl State {
     /// Whether the render's row has been erased.
-    #[doc(hidden)]
     pub fn is_erased(&self, job: JobId) -> bool {
         self.erased.contains_key(&job)
     }

@@ -29,7 +29,6 @@ const BACKOFF_MILLIS: [u64; FATAL_LOSSES as usize - 1] = [1_000, 5_000, 15_000, 
 
 impl Task {
     /// Whether it needs a node of its own, if it takes a slot.
-    #[doc(hidden)]
     pub fn runs_alone(&self) -> bool {
         self.losses >= SHARED_LOSSES
     }

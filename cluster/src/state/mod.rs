@@ -60,21 +60,17 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
 pub use acts::Act;
 pub use batches::{MAX_OPEN_BATCHES, RenderBatch};
 pub use deletions::{Deletion, Deletions};
 pub use endpoints::MAX_ENDPOINTS;
 pub use fail::{MAX_FAILURES, MAX_LOSSES};
-#[doc(hidden)]
 pub use index::{AssetGroup, DeliveryGroup, JobClass, ListRange};
 pub use job::{HISTORY_LEN, Job, PlanState, Task, TaskPhase, Tasks};
 pub use keys::{MAX_WORKSPACE_KEYS, OPEN_WORKSPACE};
-#[doc(hidden)]
 pub use losses::suspects;
 pub use projects::Library;
 pub use queues::Queues;
-#[doc(hidden)]
 pub use setbacks::{Setbacks, Wait};
 pub use stages::JobStage;
 pub use stored_bytes::ARRIVED_KEPT_MILLIS;

@@ -83,7 +83,6 @@ impl Setbacks {
     }
 }
 
-#[doc(hidden)]
 impl State {
     /// The setbacks of a job that has had any.
     pub fn setbacks(&self, job: JobId) -> Option<&Setbacks> {

@@ -19,7 +19,6 @@ const MAX_STAGES: usize = 1_000;
 
 /// A stage of a job.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct JobStage {
     /// The task that asked for it.
     pub parent: TaskKind,
@@ -60,7 +59,6 @@ impl Job {
     }
 
     /// Its unfinished stages that call an external service.
-    #[doc(hidden)]
     pub fn open_calls(&self) -> impl Iterator<Item = &JobStage> {
         self.stages
             .iter()
@@ -68,13 +66,11 @@ impl Job {
     }
 
     /// What its prepare and segments need of a node: the requirement of its latest [`Stage::pin`].
-    #[doc(hidden)]
     pub fn pin(&self) -> Option<&Requirement> {
         self.stages.iter().rev().find_map(|own| own.stage.as_pin())
     }
 
     /// Whether it is pinned to a capability, but no node that has it has prepared it yet.
-    #[doc(hidden)]
     pub fn seeks_capable_node(&self) -> bool {
         self.pin().is_some_and(|pin| *pin == pin.of_any_version())
     }

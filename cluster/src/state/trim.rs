@@ -58,7 +58,6 @@ impl State {
     }
 
     /// Whether `trim` would remove an asset, a delivery, an idempotency key or a day of renders.
-    #[doc(hidden)]
     pub fn needs_trim(&self, trim: &Trim) -> bool {
         let oldest_key = self.index.asset_keys.by_age().next();
         oldest_key.is_some_and(|(at, _)| !self.is_replayable(at))

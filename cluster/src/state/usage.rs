@@ -16,7 +16,6 @@ const REPEAT_WINDOW_MILLIS: u64 = 3_600_000;
 
 /// The usage of one workspace on one day (UTC).
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UsageRow {
     /// The day.
     pub day: Day,

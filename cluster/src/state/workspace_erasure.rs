@@ -10,13 +10,11 @@ use crate::model::WorkspaceStatus;
 
 impl State {
     /// The workspaces with this status, which is not `Active`.
-    #[doc(hidden)]
     pub fn workspaces_in_status(&self, status: WorkspaceStatus) -> Vec<String> {
         keys_where(&self.tenants.statuses, |own| *own == status)
     }
 
     /// All jobs, assets, projects and batches of a workspace.
-    #[doc(hidden)]
     pub fn records_of<'a>(&'a self, workspace: &'a str) -> impl Iterator<Item = RecordId> + 'a {
         let jobs = self.jobs_of(workspace).map(|job| RecordId::Job(job.id));
         let assets = self
@@ -31,7 +29,6 @@ impl State {
     }
 
     /// Whether a workspace has an unfinished batch, job or asset.
-    #[doc(hidden)]
     pub fn has_unfinished(&self, workspace: &str) -> bool {
         self.unfinished_records(workspace).next().is_some()
     }

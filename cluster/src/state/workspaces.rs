@@ -65,7 +65,6 @@ impl State {
     }
 
     /// The workspaces that have a key, a webhook endpoint or secret, a record or usage.
-    #[doc(hidden)]
     pub fn workspaces_with_data(&self) -> BTreeSet<&str> {
         let keys = self.keys.values().filter(|key| !key.is_admin);
         let mut names: BTreeSet<&str> = keys

@@ -27,10 +27,11 @@ pub(crate) fn commands() -> [(&'static str, Command); 2] {
         from_cache: true,
         usage: vec![(label, 300)],
     });
-    let mut cost = Cost::default();
-    cost.cpu_micros = 1;
-    cost.bytes_in = 2;
-    cost.bytes_out = 3;
+    let cost = Cost {
+        cpu_micros: 1,
+        bytes_in: 2,
+        bytes_out: 3,
+    };
     let costs = vec![(round.reports[0].task, round.reports[0].epoch, cost)];
     [
         ("admit_task", Command::AdmitTask(new, label)),

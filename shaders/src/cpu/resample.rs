@@ -20,7 +20,6 @@ pub struct Axis {
 impl Axis {
     /// A filter with `count` outputs. `taps` gives an output's first input and the weights from there on. Inputs
     /// outside `first..=last` repeat the edge.
-    #[doc(hidden)]
     pub fn new<W: IntoIterator<Item = f64>>(
         count: usize,
         (first, last): (i64, i64),
@@ -88,7 +87,6 @@ impl Axis {
     }
 
     /// A Lanczos filter with three lobes that reduces `inputs` samples to `outputs`.
-    #[doc(hidden)]
     #[must_use]
     #[expect(
         clippy::cast_possible_truncation,
@@ -111,7 +109,6 @@ impl Axis {
     }
 
     /// Multiplies the outputs from `first` on by `factors`, and all others by zero.
-    #[doc(hidden)]
     pub fn mask(&mut self, first: usize, factors: &[f32]) {
         for (output, (_, taps)) in self.windows.iter().enumerate() {
             let factor = output.checked_sub(first).and_then(|n| factors.get(n));
@@ -122,7 +119,6 @@ impl Axis {
     }
 
     /// The single filter that applies `next` to the outputs of this one.
-    #[doc(hidden)]
     #[must_use]
     pub fn followed_by(&self, next: &Self) -> Self {
         let mut windows = Vec::with_capacity(next.windows.len());
@@ -144,7 +140,6 @@ impl Axis {
     }
 
     /// The sum of each output's weights.
-    #[doc(hidden)]
     #[must_use]
     pub fn gains(&self) -> Vec<f32> {
         self.windows

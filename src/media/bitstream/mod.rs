@@ -3,7 +3,6 @@
 //! functions of bytes, total: damaged bytes give `None` or the least promise, never a panic.
 
 mod av1;
-#[doc(hidden)]
 pub mod avc;
 mod bits;
 mod h264;

@@ -22,7 +22,6 @@ impl GstEngine {
     ///
     /// # Errors
     /// When x265 is missing or lacks 10 bits, or the file cannot be written.
-    #[doc(hidden)]
     pub fn write_hlg_clip(
         &self,
         gop: impl Iterator<Item = Frame>,

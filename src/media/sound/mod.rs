@@ -31,12 +31,10 @@ pub(crate) use channel::OneChannel;
 #[cfg(feature = "gst")]
 pub(crate) use denoise::Denoised;
 #[cfg(feature = "gst")]
-#[doc(hidden)]
 pub use denoise::reference_output as denoise_reference;
 pub use envelope::amplitude;
 pub use fold::{Fold, Speaker};
 pub use limiter::Limiter;
-#[doc(hidden)]
 pub use mono::mono;
 pub use part::Part;
 #[cfg(feature = "gst")]

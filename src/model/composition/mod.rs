@@ -38,7 +38,6 @@ pub use check::{
     validate, validate_import, validate_probe, validate_transcription, validate_upload,
     validate_webhook,
 };
-#[doc(hidden)]
 pub use check::{validate_remove_background, validate_request, validate_speak};
 pub(crate) use contract::{Aspect, aim, flex};
 pub use contract::{
@@ -55,26 +54,21 @@ pub use contract::{
     Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign,
     Video, Visual, Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
-#[doc(hidden)]
 pub use contract::{OffsetRotate, Vertex};
-#[doc(hidden)]
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;
 pub(crate) use fields::references::clip_id_fields;
-#[doc(hidden)]
 pub use fields::references::is_media_field;
 pub(crate) use fields::report::{item, member};
 pub(crate) use fields::suggest::nearest;
 pub(crate) use fields::type_name;
 pub(crate) use fields::typed::Typed;
-#[doc(hidden)]
 pub use generated_path::PathFit;
 pub use json::{Json, MAX_DEPTH, ParseError};
 pub(crate) use keyframes::Track;
 pub use keyframes::{Curve, Keyframe};
-#[doc(hidden)]
 pub use late::{LateNumbers, LateRequest, Validated};
 pub use limits::Limits;
 pub use outline::Outline;
@@ -82,13 +76,10 @@ pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
 pub(crate) use schema::SCHEMA_FIELD;
 pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
-#[doc(hidden)]
 pub use schema::{remove_background_schema, speak_schema};
 pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};
-#[doc(hidden)]
 pub use warning_codes::{WarningCode, WarningSeverity};
-#[doc(hidden)]
 pub use writing::HanForms;
 pub use writing::Writing;

@@ -62,13 +62,11 @@ impl PathData {
     }
 
     /// The data of `curves`. `None`: they are empty or out of range.
-    #[doc(hidden)]
     pub fn of(curves: &BezPath) -> Option<Self> {
         Self::new(&curves.to_svg()).ok()
     }
 
     /// Its width and height in box pixels, if it comes from `points` or `qr`.
-    #[doc(hidden)]
     pub fn generated_size(&self) -> Option<(f64, f64)> {
         let [left, top, right, bottom] = self.bounds;
         self.transform.map(|_| (right - left, bottom - top))

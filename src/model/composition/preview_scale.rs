@@ -8,7 +8,6 @@ const MIN_SIDE: f64 = 16.0;
 /// The longer side of a proof, in pixels.
 const PROOF_SIDE: f64 = 480.0;
 
-#[doc(hidden)]
 impl Composition {
     /// The scale of frames that are at most `width` pixels wide.
     pub fn preview_scale(&self, width: Option<u32>, is_proof: bool) -> f64 {

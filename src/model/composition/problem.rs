@@ -81,7 +81,6 @@ impl Warning {
     }
 
     /// The same with a declared code, as all of this build's own warnings have.
-    #[doc(hidden)]
     pub fn of(path: impl Into<String>, code: WarningCode, message: impl Into<String>) -> Self {
         Self::new(path, code.as_str(), message)
     }

@@ -70,7 +70,6 @@ impl Composition {
     }
 
     /// The names of the codecs that its output may need an encoder for.
-    #[doc(hidden)]
     pub fn output_codecs(&self) -> impl Iterator<Item = &'static str> {
         let video = self.coding().codec.map(VideoCodec::name);
         let audio = self.output_format.facts().sound.map(SoundCodec::name);

@@ -6,7 +6,6 @@ mod tests;
 
 /// How a warning counts in a batch's proofs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum WarningSeverity {
     /// The output may not be what was intended.
     Warning,
@@ -27,7 +26,6 @@ macro_rules! warning_codes {
     })+) => {
         /// A warning that this build can produce. Stored and transmitted codes are strings, so unknown ones pass through.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        #[non_exhaustive]
         pub enum WarningCode {
             $($(#[doc = concat!("`", $code, "`")] $name,)+)+
         }

@@ -11,9 +11,7 @@ use unicode_bidi::BidiClass;
 use super::{TextDirection, TextStyle};
 
 /// The regional forms of Han characters.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum HanForms {
     /// Mainland China and Singapore.
     Simplified,
@@ -193,7 +191,6 @@ impl<'a> CueContext<'a> {
     }
 }
 
-#[doc(hidden)]
 impl TextStyle {
     /// The forms of the Han characters in `text`, which is that of its caption.
     pub fn han_forms(&self, text: &str) -> Option<HanForms> {

@@ -173,7 +173,6 @@ impl VideoCodec {
 
 impl SoundCodec {
     /// Its name for operators.
-    #[doc(hidden)]
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

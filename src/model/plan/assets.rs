@@ -50,7 +50,6 @@ pub fn has_remote_sources(composition: &Composition) -> bool {
 
 impl SourceUse {
     /// Whether it has to be fetched from elsewhere.
-    #[doc(hidden)]
     pub fn is_remote(&self) -> bool {
         asset_of(&self.url).is_none() && !is_synthesised(&self.url)
     }

@@ -16,7 +16,6 @@ const MAX_PREROLL: u64 = CHUNK / 2;
 
 /// A part of a mix that can be made by itself. Positions are those of the whole output.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct MixChunk {
     /// Its own samples.
     pub range: Range<u64>,
@@ -42,7 +41,6 @@ impl MixChunk {
     }
 }
 
-#[doc(hidden)]
 impl MixPlan {
     /// Whether it is long enough for two chunks.
     pub fn is_long(&self) -> bool {

@@ -70,7 +70,6 @@ impl ContentHasher {
     }
 
     /// The same on a node with this model for `remove_background`. Only the segments that use it depend on it.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_people_model(self, people_model: Option<Digest>) -> Self {
         Self {
@@ -138,7 +137,6 @@ impl ContentHasher {
     }
 
     /// The identity of a chunk of the audio mix.
-    #[doc(hidden)]
     pub fn mix_chunk(&self, mut chunk: MixChunk, settings: &impl Serialize) -> Option<Digest> {
         let clips = self.by_content(std::mem::take(&mut chunk.clips))?;
         digest(&("audio_mix", settings, chunk, clips))

@@ -24,20 +24,15 @@ use serde::{Deserialize, Serialize};
 
 pub use anchors::Boundaries;
 pub use assets::{asset_of, asset_url, assets_used, has_remote_sources};
-#[doc(hidden)]
 pub use audio_chunks::MixChunk;
 pub use content::{ContentDigest, ContentHasher};
-#[doc(hidden)]
 pub use excerpts::{Spans, excerpt, render_excerpt};
 pub use findings::Findings;
-#[doc(hidden)]
 pub use own_files::OwnFile;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
-#[doc(hidden)]
 pub use rate_control::{SegmentAnalysis, SegmentClass};
-#[doc(hidden)]
 pub use reads::Reads;
 pub use request::{RequestObject, RequestObjectError};
 pub use reuse::{Copied, Reuse};

@@ -31,7 +31,6 @@ pub struct Probe {
     /// The sound, if there is any.
     pub audio: Option<ProbeAudio>,
     /// What an import left out.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<crate::composition::Warning>,
 }
@@ -60,7 +59,6 @@ pub struct ProbeAudio {
 
 impl Outline {
     /// Like [`Self::of`], but `planned_seconds` includes the lengths of the sources that `probe_of` knows by their URL.
-    #[doc(hidden)]
     pub fn with_probes(
         request: &serde_json::Value,
         probe_of: &dyn Fn(&str) -> Option<Probe>,

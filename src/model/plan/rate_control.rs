@@ -39,7 +39,6 @@ pub struct SegmentAnalysis {
 
 impl Plan {
     /// Whether `rate_control: auto` applies. Its QPs are tuned for the default encoder settings and for drafts.
-    #[doc(hidden)]
     pub fn has_auto_rate_control(&self) -> bool {
         let encoding = &self.timeline.composition.encoding;
         encoding.rate_control == RateControl::Auto
@@ -55,7 +54,6 @@ impl Plan {
     }
 
     /// Evaluates each frame of `segment` at most once.
-    #[doc(hidden)]
     pub fn analyze(&self, segment: FrameRange) -> SegmentAnalysis {
         if !self.allows_skip_frames() {
             return SegmentAnalysis::default();

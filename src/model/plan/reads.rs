@@ -46,7 +46,6 @@ impl Reads {
     }
 }
 
-#[doc(hidden)]
 impl Plan {
     /// What a segment reads. `None`: finding that out would cost too much.
     pub fn segment_reads(&self, index: usize) -> Option<Reads> {

@@ -125,7 +125,6 @@ impl RequestObject {
     }
 
     /// Applies `preview_width` and `accepts_image` to the validation of this request.
-    #[doc(hidden)]
     pub fn apply_options(&self, late: &mut LateRequest, stand_in: &mut Composition) {
         late.preview_width = self.preview_width;
         if self.accepts_image {

@@ -100,7 +100,6 @@ pub struct TextOverrides {
 
 /// The pixel rows that a text has at 100 %. In a moving camera, its baselines are rounded to these and then magnified:
 /// rounding them to the output's rows would make the text jump.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BaselineGrid {
     /// The bits of the rows per unit of the box.
@@ -138,7 +137,6 @@ impl TextOverrides {
     }
 
     /// `None`: baselines are rounded to the output's rows.
-    #[doc(hidden)]
     pub fn baseline_grid(&self) -> Option<BaselineGrid> {
         self.baseline_grid
     }

@@ -12,10 +12,8 @@ mod vector;
 use std::sync::Arc;
 
 use framelane_types::Digest;
-#[doc(hidden)]
 pub use graphics::BaselineGrid;
 pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
-#[doc(hidden)]
 pub use outline::subpaths;
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::{Backdrop, Blend, MaskMode, Transition};
@@ -25,7 +23,6 @@ use shaders::pose::{Distortion, UnitPose};
 use shaders::programs::frame::MaskShape;
 use shaders::programs::ramp::Wipe;
 use shaders::raster::Pass;
-#[doc(hidden)]
 pub use text_units::TextSplit;
 
 use crate::composition::Rgba;
@@ -115,7 +112,6 @@ impl Node {
 
 impl Change {
     /// The mode, if it is no transition but an element, `from`, with its mask, `to`.
-    #[doc(hidden)]
     pub fn mask_mode(&self) -> Option<MaskMode> {
         MaskMode::of(self.transition)
     }
@@ -153,7 +149,6 @@ pub struct Layer {
     /// Where each character of a text is on its way, in reading order. None: all are at rest.
     pub units: Vec<UnitPose>,
     /// A text's clipped characters, its words and its lines, in this order, while they move. `units` is then not empty.
-    #[doc(hidden)]
     pub splits: Vec<TextSplit>,
     /// Where the middle of a band of light is on a text, from 0 at the left edge of its box to 1 at the right one.
     pub light: Option<f64>,
@@ -191,10 +186,8 @@ pub struct Layer {
     /// With it, the layer is only a mask, within which the canvas below is filtered.
     pub backdrop: Option<Backdrop>,
     /// Only the people in `content` and `earlier` are kept.
-    #[doc(hidden)]
     pub removes_background: bool,
     /// It is an SVG whose size changes from frame to frame.
-    #[doc(hidden)]
     pub is_resizing: bool,
 }
 
@@ -308,11 +301,9 @@ pub struct Plate {
 
 impl Layer {
     /// The source frames before a frame that `remove_background` also reads.
-    #[doc(hidden)]
     pub const MATTE_HISTORY: u64 = 2;
 
     /// All that it reads: `content`, `earlier`, and with `remove_background` the source frames before each.
-    #[doc(hidden)]
     pub fn reads(&self) -> impl Iterator<Item = Content> {
         let history = if self.removes_background {
             Self::MATTE_HISTORY
@@ -353,7 +344,6 @@ impl Layer {
     }
 
     /// The canvas pixels per unit of the box that the lengths of its `distortion` refer to.
-    #[doc(hidden)]
     pub fn distortion_scale(&self) -> f64 {
         /// Bounds the margin, and so the memory, of an element that is scaled far down.
         const MIN_SCALE: f64 = 0.25;
@@ -431,7 +421,6 @@ pub enum Content {
 
 impl Content {
     /// The frame of the same source that is `age` frames earlier.
-    #[doc(hidden)]
     pub fn before(self, age: u64) -> Option<Self> {
         match self {
             Self::Video { source, frame } => Some(Self::Video {

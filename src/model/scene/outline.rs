@@ -10,7 +10,6 @@ use crate::composition::PathData;
 impl Graphic {
     /// Its outline with the corners rounded for a box of `size`, in view box units from the view box's origin. Trim and
     /// `offset_distance` are measured along it.
-    #[doc(hidden)]
     pub fn outline(&self, size: (f64, f64)) -> BezPath {
         let [x, y, width, height] = self.view_box;
         let whole = || kurbo::Rect::new(x, y, x + width, y + height).to_path(1.0);

@@ -6,7 +6,6 @@ use shaders::pose::UnitPose;
 use crate::composition::MotionScope;
 
 /// A text divided into the units of one scope, with an entry for each unit in reading order.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TextSplit {
     /// What a unit is.

@@ -10,7 +10,6 @@ const MAX_RESIZING_CANVASES: f64 = 4.0;
 impl Layer {
     /// The size of the raster of the layer's whole SVG, on a canvas of so many pixels. `None`: that would be too large, so
     /// only the visible part is rasterised.
-    #[doc(hidden)]
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,

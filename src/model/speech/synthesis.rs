@@ -36,13 +36,11 @@ pub struct SynthesisRequest {
     /// Each of them as it is spoken, with the whitespace after it.
     pub spoken: Vec<String>,
     /// The pauses of a local voice, in order.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pauses: Vec<Pause>,
 }
 
 /// Silence that a script asks for.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pause {
     /// The index of the next item of `spoken`, or its length.
@@ -108,11 +106,9 @@ pub struct Synthesised {
     /// The number of words that it could not read.
     pub unread: usize,
     /// Why it may have mispronounced others.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub misreadings: Vec<super::Misreading>,
     /// `None`: it is not a provider's audio.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub coverage: Option<super::Coverage>,
 }
@@ -159,7 +155,6 @@ fn digest(value: &impl Serialize) -> Digest {
     Digest(Sha256::digest(serde_json::to_vec(value).unwrap_or_default()).into())
 }
 
-#[doc(hidden)]
 impl Utterance {
     /// The URL that stands for its audio. Equal utterances are one source.
     pub fn url(&self) -> String {
@@ -277,7 +272,6 @@ impl Element {
     }
 }
 
-#[doc(hidden)]
 impl Composition {
     /// The visible elements with `speech`.
     pub fn utterances(&self) -> impl Iterator<Item = (&Element, &Utterance)> {

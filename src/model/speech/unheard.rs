@@ -8,7 +8,6 @@ use crate::composition::time::MediaTime;
 use crate::composition::timing_order::{Unknown, dependencies, timing_order};
 use crate::composition::{Composition, Element, ElementKind};
 
-#[doc(hidden)]
 impl Composition {
     /// The URLs of the utterances that the output neither plays nor takes a time from.
     pub fn unheard_speech(&self) -> BTreeSet<&str> {

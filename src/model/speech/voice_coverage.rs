@@ -33,7 +33,6 @@ const BRACKETS: [[char; 2]; 6] = [
 ];
 
 /// What a provider's response shows of its content.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     /// The audio without its long pauses, in order.
@@ -43,7 +42,6 @@ pub struct Coverage {
 }
 
 /// The evidence that a provider has left out a part of the text.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Omission {
     /// Milliseconds of speech.
@@ -57,7 +55,6 @@ pub enum Omission {
     Transcript(usize),
 }
 
-#[doc(hidden)]
 impl Utterance {
     /// What shows that its source, of which `speech` is known, is incomplete.
     pub fn omission(&self, speech: &Speech) -> Option<Omission> {

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 /// A cause. Its text is the message of the warning.
-#[doc(hidden)]
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, thiserror::Error,
 )]

@@ -114,7 +114,6 @@ impl Extremes {
 
 impl Template {
     /// The maximum of each column that varies among `rows`, then the minima. Each row comes with its index.
-    #[doc(hidden)]
     pub fn extremes<V: Borrow<Values>>(
         &self,
         rows: impl Iterator<Item = (usize, V)>,

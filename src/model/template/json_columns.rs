@@ -53,7 +53,6 @@ fn columns(table: &Values) -> Option<Vec<(&str, Vec<&Value>)>> {
 
 impl Table {
     /// The rows of an object with two or more columns of one length. `None`: it is no such object.
-    #[doc(hidden)]
     pub fn rows_of_columns(table: &Value) -> Option<impl Iterator<Item = Value>> {
         let columns = columns(table.as_object()?)?;
         let count = columns.first()?.1.len();

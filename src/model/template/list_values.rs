@@ -22,14 +22,12 @@ use crate::composition::{Violation, ViolationCode, Warning, WarningCode, member}
 
 impl Template {
     /// The name of the list variable that `name` stands for in `--set`.
-    #[doc(hidden)]
     pub fn list_name(&self, name: &str) -> Option<&str> {
         let variable = find(self.variables.as_ref()?, name)?;
         matches!(variable.kind, Kind::List(_)).then_some(variable.name.as_str())
     }
 
     /// Whether a row's `key` names a variable.
-    #[doc(hidden)]
     pub fn has_variable(&self, key: &str) -> bool {
         self.variables
             .as_ref()
@@ -37,7 +35,6 @@ impl Template {
     }
 
     /// Whether `name` stands for a field of `list` in `--column`.
-    #[doc(hidden)]
     pub fn has_field(&self, list: &str, name: &str) -> bool {
         let list = self
             .variables
@@ -51,7 +48,6 @@ impl Template {
     ///
     /// # Errors
     /// The file is not text.
-    #[doc(hidden)]
     pub fn table_value(list: &str, bytes: &[u8]) -> Result<(Value, Vec<Warning>), Vec<Violation>> {
         let path = member("values", list);
         let (text, mut warnings) = decode(bytes, None)
@@ -69,7 +65,6 @@ impl Template {
     ///
     /// # Errors
     /// A header that does not fit, cells that are not of their field's type, and too many rows.
-    #[doc(hidden)]
     pub fn read_tables(
         &self,
         given: &[&Values],
@@ -82,7 +77,6 @@ impl Template {
     ///
     /// # Errors
     /// As [`Self::read_tables`].
-    #[doc(hidden)]
     pub fn read_tables_noting(
         &self,
         given: &[&Values],

@@ -23,7 +23,6 @@ const MAX_QUOTED: usize = 64;
 
 /// How the rows of a batch are read.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct RowOptions {
     /// The column whose equal values make one row.
     pub group_by: Option<String>,
@@ -48,7 +47,6 @@ impl RowOptions {
     }
 
     /// Whether `group_by` or a value of `columns` is this header, in any spelling.
-    #[doc(hidden)]
     pub fn names_column(&self, header: &str) -> bool {
         let header = canonical(header);
         let mut columns = self.columns.values().chain(&self.group_by);
@@ -56,7 +54,6 @@ impl RowOptions {
     }
 
     /// The condition that holds where both do.
-    #[doc(hidden)]
     pub fn conjunction(first: &str, second: &str) -> String {
         format!("({}) and ({})", unbraced(first), unbraced(second))
     }

@@ -78,29 +78,18 @@ use std::sync::OnceLock;
 use serde_json::{Map, Value};
 
 pub use edit::{Changes, Document, MAX_OPS};
-#[doc(hidden)]
 pub use expression::Choices;
-#[doc(hidden)]
 pub use extremes::Extreme;
 pub use fields::Fields;
-#[doc(hidden)]
 pub use file_names::{FileName, number_duplicates};
-#[doc(hidden)]
 pub use invalid_rows::InvalidRows;
-#[doc(hidden)]
 pub use mapping::{RowOptions, UnfilledFields};
-#[doc(hidden)]
 pub use packed::{BatchJson, Packed};
-#[doc(hidden)]
 pub use reading::{Reading, RowSource};
-#[doc(hidden)]
 pub use table::ParsedRows;
 pub use table::{Row, Table, manifest_line};
-#[doc(hidden)]
 pub use triage::{Refusal, Triage};
-#[doc(hidden)]
 pub use unused::row_index;
-#[doc(hidden)]
 pub use workbook::{SheetCsv, WorkbookError, is_workbook, workbook_to_csv};
 
 use self::expand::{Expansion, Expressions, Filled};
@@ -358,7 +347,6 @@ impl Template {
     }
 
     /// `values` without those that stand for no value, such as null. The others override a batch's `values`.
-    #[doc(hidden)]
     pub fn without_absent(&self, mut values: Values) -> Values {
         values.retain(|name, value| {
             let variable = self.variables.as_ref().and_then(|all| all.get(name));
@@ -410,13 +398,11 @@ impl Template {
 
 impl Expanded {
     /// The fuel that its expressions consumed.
-    #[doc(hidden)]
     pub fn fuel(&self) -> u64 {
         self.fuel
     }
 
     /// Adds what is known of tables that were read before the expansion.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_unfilled(mut self, unfilled: UnfilledFields) -> Self {
         self.notes.unfilled.extend(unfilled);
@@ -424,7 +410,6 @@ impl Expanded {
     }
 
     /// Replaces its `output_filename`.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_file_name(mut self, stem: &str) -> Self {
         let mut composition = self.json.into_value();

@@ -15,7 +15,6 @@ use crate::composition::{Violation, ViolationCode, Warning};
 
 /// The rows of a batch, as they were sent.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum RowSource<'a> {
     /// CSV or JSON Lines, with the name of its charset.
     Text(&'a [u8], Option<&'a str>),
@@ -25,7 +24,6 @@ pub enum RowSource<'a> {
 
 /// The rows that `where` selects.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Reading<R> {
     /// All of them. The values of an invalid one are incomplete.
     pub parsed: ParsedRows<R>,

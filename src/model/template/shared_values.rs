@@ -85,7 +85,6 @@ fn lists(declared: &Variables) -> impl Iterator<Item = (usize, &Variable)> {
 
 impl Template {
     /// The template of a batch with `values` for all rows. They rank between a row's values and the request's own.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_shared(mut self, values: Arc<Values>) -> Self {
         self.shared = Some(SharedValues {

@@ -90,14 +90,12 @@ impl Table {
     }
 
     /// What messages call the row at `index`: `file row 13` as in a spreadsheet, or `rows[11]` for JSON.
-    #[doc(hidden)]
     pub fn row_name(&self, index: usize) -> String {
         let row = self.rows.get(index);
         row.map_or_else(|| item("rows", index), |row| row.name(index))
     }
 
     /// Adds the columns to the first missing value among `violations`, which no row has, and drops those of further items.
-    #[doc(hidden)]
     pub fn list_columns(&self, violations: &mut Vec<Violation>) {
         let is_missing = |violation: &Violation| violation.code == ViolationCode::Required;
         let mut seen = BTreeSet::new();
@@ -117,7 +115,6 @@ impl Table {
     /// Whether one of a row's `violations` is about a value that no row has: a missing column, or a value for all rows.
     /// Later rows would only repeat it, so its message now says that. It takes at most one pass over `rows`, and
     /// `supplied` caches the values that some row has.
-    #[doc(hidden)]
     pub fn generalise<R: Borrow<Row>>(
         violations: &mut [Violation],
         mut rows: impl ExactSizeIterator<Item = R>,
@@ -203,7 +200,6 @@ impl Table {
 
 impl Row {
     /// As [`Table::row_name`].
-    #[doc(hidden)]
     pub fn name(&self, index: usize) -> String {
         match &self.csv {
             Some((number, _)) => format!("file row {number}"),

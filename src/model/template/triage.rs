@@ -24,7 +24,6 @@ pub struct Triage {
 
 /// Why a batch is refused.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Refusal {
     /// Counts the invalid rows, unless the fault is not theirs.
     pub summary: Option<String>,

@@ -275,7 +275,6 @@ impl<'a> Unused<'a> {
 }
 
 /// The index in a path like `rows[11].price`.
-#[doc(hidden)]
 pub fn row_index(path: &str) -> Option<usize> {
     let (index, _) = path.strip_prefix("rows[")?.split_once(']')?;
     index.parse().ok()

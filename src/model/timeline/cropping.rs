@@ -11,7 +11,6 @@ const DEFAULT_CANVAS: (u32, u32) = (1280, 720);
 /// The share of a video's area that may be cropped without a warning. 4:3 loses a quarter.
 const MAX_LOSS: f64 = 0.4;
 
-#[doc(hidden)]
 impl Timeline {
     /// Whether a request leaves its size to the default, which a composition cannot tell.
     pub fn has_default_size(request: &Value) -> bool {

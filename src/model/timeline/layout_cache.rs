@@ -31,7 +31,6 @@ struct Entries {
 }
 
 /// A handle to a cache. The default one stores nothing until it has fonts.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 pub struct LayoutCache {
     entries: Arc<Mutex<Entries>>,

@@ -67,7 +67,6 @@ impl MixClip {
 
 /// The noise removal of a clip.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MixDenoise {
     /// The share of the processed signal, 0–1.
     pub share: f64,

@@ -84,7 +84,6 @@ mod speech_tests;
 mod stack;
 mod steady_text;
 mod stills;
-#[doc(hidden)]
 pub mod subtitle_file;
 mod subtitle_lines;
 pub mod subtitles;
@@ -118,15 +117,12 @@ pub use cuts::Removed;
 pub use fake_measure::FakeMeasure;
 pub use frame_table::FrameTable;
 pub use groups::Groups;
-#[doc(hidden)]
 pub use late::{Decision, Listen, Tail};
-#[doc(hidden)]
 pub use layout_cache::LayoutCache;
 pub use mix::{Course, MixClip, MixDenoise, MixDuck, MixPlan, SAMPLE_RATE};
 pub use resolve::{ResolveError, Resolved, TextBlock, TextMeasure, Timeline};
 pub use source::{AudioInfo, Matrix, MediaInfo, Notice, Source, VideoInfo, YuvColor};
 pub use stills::StillsBeyond;
-#[doc(hidden)]
 pub use transcripts::{Missing, speech_tracks};
 pub use transitions::Passage;
 pub use unprobed::layout_warnings;

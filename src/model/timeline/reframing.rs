@@ -18,7 +18,6 @@ impl Element {
     }
 }
 
-#[doc(hidden)]
 impl Composition {
     /// The elements with `"focus": "face"` that the output can show.
     pub fn reframed(&self) -> impl Iterator<Item = &Element> {
@@ -29,7 +28,6 @@ impl Composition {
     }
 }
 
-#[doc(hidden)]
 impl Timeline {
     /// Plans the cameras of the elements that show `source`, from its `analysed` sections. Returns those that are missing.
     /// `progress` is called for each frame.

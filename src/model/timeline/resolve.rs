@@ -111,7 +111,6 @@ pub trait TextMeasure {
     fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>>;
 
     /// Where layouts with these fonts are cached. The default stores nothing.
-    #[doc(hidden)]
     fn cache(&self) -> super::LayoutCache {
         super::LayoutCache::default()
     }

@@ -47,7 +47,6 @@ pub struct Notice {
 
 impl Notice {
     /// A notice about the whole source.
-    #[doc(hidden)]
     pub fn of(code: WarningCode, message: impl Into<String>) -> Self {
         Self {
             code: code.as_str().to_owned(),
@@ -57,7 +56,6 @@ impl Notice {
     }
 
     /// The same, about a part of the source, in nanoseconds.
-    #[doc(hidden)]
     #[must_use]
     pub fn between(self, from: i64, to: i64) -> Self {
         Self {
@@ -68,7 +66,6 @@ impl Notice {
 
     /// The notice of a source with `count` audio tracks. It shares its code with other notices, and the stored format
     /// has no field to tell them apart, so the timeline compares with this value.
-    #[doc(hidden)]
     pub fn unused_audio_tracks(count: usize) -> Self {
         let message =
             format!("only one of {count} audio tracks is used; select another with `audio_track`");

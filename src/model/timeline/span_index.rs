@@ -38,7 +38,6 @@ impl PartialEq for SpanIndex {
 
 impl Timeline {
     /// Makes the cost of a frame independent of the elements that it does not show. Their times must not change afterwards.
-    #[doc(hidden)]
     pub fn index_spans(&mut self) {
         let mut lists = BTreeMap::<_, Vec<_>>::new();
         for (index, element) in self.composition.elements.iter().enumerate() {

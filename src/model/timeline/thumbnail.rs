@@ -6,7 +6,6 @@ use crate::output::Holds;
 
 impl Timeline {
     /// The output frame that the thumbnail shows. `None`: it is chosen automatically.
-    #[doc(hidden)]
     pub fn thumbnail_frame(&self) -> Option<u64> {
         let composition = &self.composition;
         let frame = composition.thumbnail_time?.frame_at(composition.frame_rate);

@@ -27,19 +27,16 @@ impl Timeline {
     }
 
     /// The times of the composition that the output covers. Output time counts from their start.
-    #[doc(hidden)]
     pub fn window(&self) -> Range<MediaTime> {
         self.time_of(self.first)..self.time_of(self.first + self.frames)
     }
 
     /// The length of the output in samples.
-    #[doc(hidden)]
     pub fn output_samples(&self) -> u64 {
         sample(self.time_of(self.frames))
     }
 
     /// The samples of [`Self::mix`] that the output has. `None`: all of them.
-    #[doc(hidden)]
     pub fn audio_window(&self) -> Option<Range<u64>> {
         let whole = sample(self.time_of(self.last + 1));
         let length = self.output_samples();

@@ -14,7 +14,6 @@ impl PlanarCompositor {
     ///
     /// # Errors
     /// [`RenderError::Picture`] for a missing or truncated frame.
-    #[doc(hidden)]
     pub fn flatten<'a>(
         &mut self,
         graph: &Graph,

@@ -33,7 +33,6 @@ use crate::overlay::{Canvas, PreparedOverlay};
 use crate::path::Path;
 use crate::{Graph, Picture, PixelRect, RenderError, damage};
 use masked::Masked;
-#[doc(hidden)]
 pub use routing::is_faster_on_cpu;
 
 /// Draws frames for encoders that take I420.
@@ -74,7 +73,6 @@ impl PlanarCompositor {
     }
 
     /// Evicts what the frame of `pictures` did not use.
-    #[doc(hidden)]
     pub fn end_frame(&mut self, pictures: &[Picture]) {
         self.overlays.end_frame();
         self.photos.end_frame();

@@ -15,7 +15,6 @@ impl PlanarCompositor {
     ///
     /// # Errors
     /// As [`Self::draw`].
-    #[doc(hidden)]
     pub fn draw_over_nv12(
         &mut self,
         graph: &Graph,

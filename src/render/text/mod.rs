@@ -88,7 +88,6 @@ pub struct Drawing<'a> {
     /// Where each character is on its way, which is drawn by itself then. Empty: all are at rest.
     pub units: &'a [UnitPose],
     /// The words and lines in motion, as in a layer.
-    #[doc(hidden)]
     pub splits: &'a [TextSplit],
     /// Where the middle of a band of light is, from 0 at the left edge of the box to 1 at the right one.
     pub light: Option<f64>,
@@ -178,7 +177,6 @@ impl TextEngine {
     }
 
     /// The notices about the `font_family` of styled words, each with the word's index.
-    #[doc(hidden)]
     #[must_use]
     pub fn word_notices(&self, style: &TextStyle) -> Vec<(usize, TextNotice)> {
         let mut state = self.state();

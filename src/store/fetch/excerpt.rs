@@ -121,7 +121,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// [`FetchError`], after all retries.
-    #[doc(hidden)]
     pub async fn fetch_wanted(
         &self,
         workspace: &str,
@@ -240,7 +239,6 @@ impl Fetcher {
 
     /// Reads an excerpt of a stored source into the node's source cache, and not into the store. `None`: the whole is needed.
     /// It starts from the excerpt `base` if there is one.
-    #[doc(hidden)]
     pub async fn cache_excerpt(
         &self,
         object: &ObjectRef,

@@ -37,7 +37,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// [`FetchError`], after all retries.
-    #[doc(hidden)]
     pub async fn import(
         &self,
         owner: Option<AssetId>,

@@ -44,22 +44,17 @@ use tokio::sync::{Mutex, Semaphore};
 use url::Url;
 
 pub use error::{FetchError, is_full};
-#[doc(hidden)]
 pub use excerpt::{MIN_EXCERPTED, Wanted};
 pub use guard::{Forbidden, Guard, Names, NoWay, SystemNames, is_public};
-#[doc(hidden)]
 pub use hls::ListedLength;
 pub use import::Imported;
 pub use limits::FetchLimits;
 pub use pages::YtDlp;
-#[doc(hidden)]
 pub use pauses::Unfetched;
 pub use progress::Progress;
-#[doc(hidden)]
 pub use retry_after::retry_after;
 pub use sniff::{LOOK, Sniffed, sniff};
 pub use trim::Needs;
-#[doc(hidden)]
 pub use trim::Undeleted;
 
 use crate::source_cache::SourceCache;

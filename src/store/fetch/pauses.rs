@@ -143,7 +143,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// That of `download`, with the time for a retry.
-    #[doc(hidden)]
     pub async fn pausing<T>(
         &self,
         workspace: &str,

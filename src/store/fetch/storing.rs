@@ -68,7 +68,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// When it is too large, or the store fails.
-    #[doc(hidden)]
     pub async fn copy_of(
         &self,
         owner: Option<AssetId>,
@@ -107,7 +106,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// Those of `put`.
-    #[doc(hidden)]
     pub async fn indexing<T>(
         &self,
         object: &ObjectRef,

@@ -53,7 +53,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// When the sources cannot be listed.
-    #[doc(hidden)]
     pub async fn delete(
         &self,
         sweep: &Sweep,
@@ -98,7 +97,6 @@ impl Fetcher {
     ///
     /// # Errors
     /// When the sources cannot be listed.
-    #[doc(hidden)]
     pub async fn trim(
         &self,
         sweep: &Sweep,

@@ -91,7 +91,6 @@ impl LocalStore {
     ///
     /// # Errors
     /// [`StoreError::Io`] when it does not exist.
-    #[doc(hidden)]
     pub fn inspect(root: &Path) -> Result<Self, StoreError> {
         let root = root.canonicalize().map_err(from_io)?;
         Ok(Self {

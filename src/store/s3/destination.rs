@@ -67,7 +67,6 @@ impl Destination {
     ///
     /// # Errors
     /// Also that of the stream.
-    #[doc(hidden)]
     pub async fn put_stream_at(
         &self,
         key: &str,

@@ -190,16 +190,19 @@ pub fn render_finished(
     }
 }
 
+/// Sets the numbers of projects, unfinished batches and their waiting rows.
 pub fn library(projects: usize, batches: usize, waiting_rows: usize) {
     gauge!(PROJECTS).set(projects as f64);
     gauge!(BATCHES).set(batches as f64);
     gauge!(BATCH_ROWS).set(waiting_rows as f64);
 }
 
+/// Counts an attempt by the kind of its task and its outcome.
 pub fn attempt_ended(kind: &str, outcome: &'static str) {
     counter!(ATTEMPTS, "kind" => kind.to_owned(), "outcome" => outcome).increment(1);
 }
 
+/// Records the duration of a task of this kind.
 pub fn task_duration(kind: &str, duration: Duration) {
     histogram!(TASK_SECONDS, "kind" => kind.to_owned()).record(duration);
 }
@@ -234,22 +237,27 @@ pub fn last_backup(since_epoch: Option<Duration>) {
     gauge!(LAST_BACKUP).set(since_epoch.map_or(f64::NAN, |time| time.as_secs() as f64));
 }
 
+/// Sets whether the object store differs from the state for this reason.
 pub fn store_mismatch(reason: &'static str, is_present: bool) {
     gauge!(STORE_MISMATCH, "reason" => reason).set(f64::from(is_present));
 }
 
+/// Sets whether a setting differs between the coordinators.
 pub fn setting_differs(setting: &str, differs: bool) {
     gauge!(SETTING_DIFFERS, "setting" => setting.to_owned()).set(f64::from(differs));
 }
 
+/// Counts an expired lease.
 pub fn lease_expired() {
     counter!(LEASE_EXPIRIES).increment(1);
 }
 
+/// Counts the end of a worker process.
 pub fn worker_died(cause: &'static str) {
     counter!(WORKER_DEATHS, "cause" => cause).increment(1);
 }
 
+/// Counts a change of the leader.
 pub fn leader_changed() {
     counter!(LEADER_CHANGES).increment(1);
 }
@@ -260,6 +268,7 @@ pub fn member(address: &str, is_up: Option<bool>, lag: Option<u64>) {
     gauge!(MEMBER_LAG, "member" => address.to_owned()).set(lag.map_or(f64::NAN, |lag| lag as f64));
 }
 
+/// Sets whether a majority of voters is reachable, and how many more may fail.
 pub fn quorum(has_quorum: bool, failure_tolerance: usize) {
     gauge!(QUORUM).set(f64::from(has_quorum));
     gauge!(TOLERANCE).set(failure_tolerance as f64);

@@ -20,6 +20,7 @@ pub struct Header {
 }
 
 impl Header {
+    /// Parses the header at the start of `bytes`.
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let &[0xff, second, third, fourth, fifth, sixth, seventh, ..] = bytes else {
             return None;
@@ -40,6 +41,7 @@ impl Header {
         (size > header && usize::from(found.rate_index) < RATES.len()).then_some(found)
     }
 
+    /// The sample rate in Hz.
     pub fn rate(&self) -> u32 {
         RATES
             .get(usize::from(self.rate_index))
@@ -47,6 +49,7 @@ impl Header {
             .unwrap_or(44_100)
     }
 
+    /// The number of channels.
     pub fn channels(&self) -> u16 {
         match self.channel_config {
             7 => 8,
@@ -62,6 +65,7 @@ impl Header {
         word.to_be_bytes().to_vec()
     }
 
+    /// Whether both have one profile, sample rate and channel layout.
     pub fn is_like(&self, other: &Self) -> bool {
         (self.object, self.rate_index, self.channel_config)
             == (other.object, other.rate_index, other.channel_config)

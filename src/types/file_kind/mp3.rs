@@ -3,10 +3,13 @@
 /// One frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
+    /// 1, 2 or 3.
     pub layer: u8,
     /// 1, 2, or 3 for 2.5.
     version: u8,
+    /// The sample rate in Hz.
     pub rate: u32,
+    /// 1 or 2.
     pub channels: u16,
     /// Bytes, with the header.
     pub size: u32,

@@ -84,12 +84,12 @@ pub struct RenderFacts {
 }
 
 /// All results of a node's startup test.
-#[doc(hidden)]
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Examination {
+    /// What its output depends on.
     #[serde(flatten)]
     pub facts: RenderFacts,
+    /// Its decoders and encoders.
     #[serde(default)]
     pub codecs: NodeCodecs,
     /// The names of the output codecs that the node cannot encode.

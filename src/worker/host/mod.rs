@@ -50,21 +50,15 @@ use framelane_model::capability::Capability;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-#[doc(hidden)]
 pub use auxiliary::auxiliary_labels;
 pub use deliver::Bucket;
 pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
-#[doc(hidden)]
 pub use offload::offload;
 pub use previews::Previews;
-#[doc(hidden)]
 pub use request::composition as stored_composition;
-#[doc(hidden)]
 pub use segment_cache::SegmentCache;
-#[doc(hidden)]
 pub use speech_engine::SpeechEngine;
 pub use transfer::{SOURCES_AT_ONCE, fetched_sources};
-#[doc(hidden)]
 pub use voices::{LocalVoice, LocalVoices, Provider, Voices};
 pub use voices::{ProviderFormat, ProviderKind, ProviderSettings};
 
@@ -163,7 +157,6 @@ impl Host {
     }
 
     /// Sets what depends on the node's workers, before the host is cloned.
-    #[doc(hidden)]
     pub fn for_workers(mut self, segments: Option<SegmentCache>, inventory: Inventory) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         (shared.segments, shared.inventory) = (segments, inventory);
@@ -171,7 +164,6 @@ impl Host {
     }
 
     /// Lets it transcribe, after [`Self::for_workers`] and before the host is cloned.
-    #[doc(hidden)]
     pub fn with_speech(mut self, engine: Option<SpeechEngine>) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.inventory.speech_model = engine.as_ref().map(SpeechEngine::name).unwrap_or_default();
@@ -180,7 +172,6 @@ impl Host {
     }
 
     /// Offers face detection if the workers have its `files`, under the same conditions.
-    #[doc(hidden)]
     pub fn with_faces(mut self, files: Option<&crate::OnnxModel>) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.face_model =
@@ -193,7 +184,6 @@ impl Host {
     }
 
     /// Offers background removal with the `model` that [`crate::people::probe`] has found, under the same conditions.
-    #[doc(hidden)]
     pub fn with_people(mut self, model: Option<Digest>) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.people_model = model;
@@ -208,7 +198,6 @@ impl Host {
     }
 
     /// Sets [`TaskHost::starts_workers_on_demand`], under the same conditions.
-    #[doc(hidden)]
     pub fn with_workers_on_demand(mut self, is_on_demand: bool) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.starts_workers_on_demand = is_on_demand;
@@ -216,7 +205,6 @@ impl Host {
     }
 
     /// Lets it synthesise speech, under the same conditions.
-    #[doc(hidden)]
     pub fn with_voices(mut self, voices: Voices) -> Self {
         let shared = Arc::get_mut(&mut self.shared).expect("a new host has no clones");
         shared.inventory.capabilities.extend(voices.capabilities());

@@ -89,7 +89,6 @@ impl Host {
 
 impl Previews {
     /// Whether this node has the model that `request` needs, if any.
-    #[doc(hidden)]
     pub fn can_draw(&self, request: &PreviewRequest) -> bool {
         self.shared.people_model.is_some() || request.composition.first_cutout().is_none()
     }
@@ -99,7 +98,6 @@ impl Previews {
     ///
     /// # Errors
     /// [`PreviewError`].
-    #[doc(hidden)]
     pub async fn draw(
         &self,
         request: PreviewRequest,

@@ -40,13 +40,11 @@ impl SpeechEngine {
     }
 
     /// The estimated peak memory of one engine, in bytes.
-    #[doc(hidden)]
     pub fn memory(&self) -> u64 {
         self.model.metadata().map_or(0, |model| model.len()) / 4 * 5 + (256 << 20)
     }
 
     /// Runs only as many engines concurrently as fit into the `share` of bytes that each of `slots` has.
-    #[doc(hidden)]
     #[must_use]
     pub fn within(mut self, share: u64, slots: u32) -> Self {
         self.memory = EngineMemory::new(self.memory(), share, slots);

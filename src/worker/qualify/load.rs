@@ -21,7 +21,6 @@ use crate::{NodeCodecs, WorkerSettings, finish, golden};
 
 /// The result of [`Trials::render`].
 #[derive(Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Measurement {
     /// The slots that rendered a segment.
     pub slots: usize,
@@ -29,10 +28,13 @@ pub struct Measurement {
     pub seconds: f64,
     /// The sum of the workers' peak resident memory.
     pub peak_memory_mib: u64,
-    /// Frames by implementation.
+    /// Decoded frames by implementation.
     pub decoded: BTreeMap<&'static str, u64>,
+    /// Encoded frames by implementation.
     pub encoded: BTreeMap<&'static str, u64>,
+    /// Submissions to the GPU.
     pub gpu_submits: u64,
+    /// The distinct warnings of the workers.
     #[serde(skip)]
     pub warnings: BTreeSet<String>,
     #[serde(skip)]

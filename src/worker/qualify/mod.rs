@@ -27,15 +27,17 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A synthetic source of the timed renders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Footage {
+    /// SDR with 8 bits per sample.
     #[serde(rename = "8-bit")]
     EightBit,
+    /// HDR with hybrid log-gamma.
     #[serde(rename = "HLG")]
     Hlg,
 }
 
 impl Footage {
+    /// Its name in reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::EightBit => "8-bit",
@@ -93,6 +95,7 @@ pub struct Trials {
 }
 
 impl Trials {
+    /// Trials that write their files to `directory`.
     pub fn new(directory: &Path, scope: Scope) -> Self {
         Self {
             directory: directory.to_owned(),

@@ -208,8 +208,11 @@ fn cached_stage(
 pub(super) fn image_settings(plan: &Plan) -> Option<ImageSettings> {
     let composition = &plan.timeline.composition;
     let format = composition.output_format;
-    let mut settings = ImageSettings::default();
-    settings.jpeg_quality = (format == Container::Jpg).then(|| composition.encoding.jpeg_quality());
+    let jpeg_quality = (format == Container::Jpg).then(|| composition.encoding.jpeg_quality());
+    let settings = ImageSettings {
+        jpeg_quality,
+        has_thumbnail: false,
+    };
     (format.facts().holds == Holds::Still).then_some(settings)
 }
 

@@ -49,7 +49,6 @@ impl Act {
 impl State {
     /// The suspensions, erasures and rotations among `acts` that are neither in this state's log nor after it. `acts`
     /// are all those of its cluster, in order of time.
-    #[doc(hidden)]
     pub fn abandoned_acts<'a>(&self, acts: &[&'a Act]) -> Vec<&'a Act> {
         // The new log may have passed an act's index. So an active workspace is the evidence, unless a resume explains it.
         let mut unexplained: BTreeMap<&str, Vec<&Act>> = BTreeMap::new();

@@ -13,7 +13,6 @@ const LOWEST_ASSET: AssetId = AssetId {
     ulid: 0,
 };
 
-#[doc(hidden)]
 impl State {
     /// The jobs that finished within `times`, each with its finish time, oldest first.
     pub fn finished_within(&self, times: Range<LogTime>) -> Vec<(LogTime, JobId)> {

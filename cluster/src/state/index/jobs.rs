@@ -106,7 +106,6 @@ impl Index {
     }
 }
 
-#[doc(hidden)]
 impl State {
     /// The project that a render was made from.
     pub fn project_of(&self, job: JobId) -> Option<ProjectId> {

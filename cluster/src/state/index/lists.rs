@@ -86,7 +86,6 @@ impl Iterator for Newest<'_> {
     }
 }
 
-#[doc(hidden)]
 impl State {
     /// The workspaces that have a job, asset, project, batch or delivery, by name.
     pub fn workspaces_with_records(&self) -> impl Iterator<Item = &str> {

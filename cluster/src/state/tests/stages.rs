@@ -169,9 +169,11 @@ fn a_repeated_report_counts_its_usage_and_cost_once() {
         reports: vec![report(&granted, Ok(output))],
         ..Round::default()
     };
-    let mut cost = Cost::default();
-    cost.bytes_in = 5;
-    cost.cpu_micros = 2_500;
+    let cost = Cost {
+        bytes_in: 5,
+        cpu_micros: 2_500,
+        ..Cost::default()
+    };
     for _ in 0..2 {
         world.apply(Command::MeteredRound(
             round.clone(),

@@ -7,7 +7,6 @@ use crate::filter::{Filter, Node, kernels};
 
 /// The property of a mask that becomes the opacity of the masked element.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum MaskMode {
     /// Its alpha.
     Alpha,
@@ -37,7 +36,6 @@ const fn matte(name: &'static str, filter: fn(&Moment) -> Filter) -> Transition 
     }
 }
 
-#[doc(hidden)]
 impl MaskMode {
     /// Every mode.
     pub const ALL: [Self; 4] = [

@@ -62,7 +62,6 @@ impl Distortion {
     };
 
     /// Both together. Of two patterns of one kind, the first applies.
-    #[doc(hidden)]
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         Self {

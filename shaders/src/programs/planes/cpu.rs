@@ -110,7 +110,6 @@ fn subsample_row(
 }
 
 /// The horizontal and the vertical filter of [`subsample`], for an image of even size.
-#[doc(hidden)]
 #[must_use]
 pub fn chroma_filters((width, height): (usize, usize), repeats_edge: bool) -> [Axis; 2] {
     let horizontal = Axis::new(width / 2, Axis::all(width), |x| {
@@ -162,7 +161,6 @@ fn convert_chroma_row([u, v]: [&[u8]; 2], w: [f32; 4], out: &mut [u8]) {
 }
 
 /// Multiplies samples by factors on the scale 0–255.
-#[doc(hidden)]
 pub fn multiply(samples: &[u8], factors: &[u8], out: &mut [u8]) {
     simd!(multiply_row(samples, factors, out));
 }

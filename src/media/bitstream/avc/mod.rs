@@ -17,7 +17,6 @@ use h264_reader::nal::sps::{
 use h264_reader::nal::{NalHeader, WritableNal as _};
 use h264_reader::rbsp::{BitRead, BitReader, ByteReader};
 
-#[doc(hidden)]
 pub use idr::IdrFrames;
 pub use rewrite::Rewriter;
 

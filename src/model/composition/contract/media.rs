@@ -53,7 +53,6 @@ impl Element {
 
 impl Composition {
     /// Whether a media element shows `url`, so that its content decides how it is probed.
-    #[doc(hidden)]
     pub fn has_media_element(&self, url: &str) -> bool {
         self.elements.iter().any(|element| {
             matches!(&element.kind, ElementKind::Video(video) if video.may_be_image && video.source_url == url)

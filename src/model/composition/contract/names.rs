@@ -33,7 +33,6 @@ names! {
     }
 
     /// The part of a stereo source that plays on both sides.
-    #[non_exhaustive]
     AudioChannel {
         /// The left channel.
         Left = "left";
@@ -212,7 +211,6 @@ names! {
 
 impl AudioChannel {
     /// Its value in a stereo sample.
-    #[doc(hidden)]
     pub fn select(self, [left, right]: [f32; 2]) -> f32 {
         match self {
             Self::Left => left,

@@ -68,7 +68,6 @@ impl Composition {
     }
 
     /// The path of an element's field in the request. That of an inherited font is in a container.
-    #[doc(hidden)]
     pub fn field_path(&self, element: &Element, field: &str) -> String {
         let container = self
             .font_container(element)

@@ -47,7 +47,6 @@ names! {
     }
 
     /// The handling of a word that is wider than its box.
-    #[non_exhaustive]
     OverflowWrap {
         /// It stays in one line.
         Normal = "normal";
@@ -56,7 +55,6 @@ names! {
     }
 
     /// Where captions appear.
-    #[non_exhaustive]
     CaptionsOutput {
         /// Burned into the frames.
         Video = "video";

@@ -196,7 +196,6 @@ impl TextStyle {
     }
 
     /// Whether its cues belong in the render's subtitle file.
-    #[doc(hidden)]
     pub fn exports_cues(&self) -> bool {
         self.captions_output != CaptionsOutput::Video
     }
@@ -254,7 +253,6 @@ impl TextStyle {
     }
 
     /// The largest font size of the text and its styled words.
-    #[doc(hidden)]
     pub fn largest_font_size(&self) -> f64 {
         let sizes = self.words.iter().filter_map(|word| word.style.font_size);
         sizes.fold(self.font_size, f64::max)

@@ -18,7 +18,6 @@ use super::{Composition, Element, ElementKind, RelativeDuration, Warning};
 
 /// A valid request.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Validated {
     /// With `late`, a stand-in that has the same sources and needs the same models. It must not be drawn.
     pub composition: Composition,
@@ -153,7 +152,6 @@ impl LateRequest {
 
     /// Lets the source of a task's only element, a video, be an image instead. A still then gives a PNG, and an animation
     /// plays once.
-    #[doc(hidden)]
     pub fn accept_image(&mut self, stand_in: &mut Composition) {
         self.accepts_image = true;
         if let Some(ElementKind::Video(video)) =

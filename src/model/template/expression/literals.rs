@@ -8,7 +8,6 @@ use super::parse;
 use crate::template::placeholders::{sole_placeholder, unbraced};
 
 /// What an expression, or an item of it, may become.
-#[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Choices {
     /// String literals, in order. Ranges include the quotes.

@@ -94,7 +94,6 @@ fn rate_of(info: &MediaInfo) -> Option<f64> {
 
 impl LateRequest {
     /// The warnings for videos that stutter at the frame rate of `format_source`.
-    #[doc(hidden)]
     pub fn dropped_frames(&self, timeline: &Timeline) -> Vec<Warning> {
         let composition = &timeline.composition;
         let rate = composition.frame_rate;

@@ -27,7 +27,6 @@ const MAX_ATTEMPTS: usize = 32;
 
 /// What the sources have decided.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Decision {
     /// Estimates, while a transcript is incomplete.
     pub numbers: LateNumbers,

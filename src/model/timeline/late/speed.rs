@@ -15,7 +15,6 @@ const FINE_STEPS: f64 = 1e6;
 
 /// Audio around the point at which a clip is cut at its highest speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Tail {
     /// The index of its source.
     pub source: usize,

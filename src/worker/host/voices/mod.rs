@@ -32,7 +32,6 @@ use crate::failure;
 
 /// The voices and providers of a node.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Voices {
     /// `None`: no local voice works.
     pub local: Option<LocalVoices>,

@@ -140,16 +140,17 @@ impl Provider {
 
     /// Its entry in the node's inventory.
     pub(super) fn service(&self) -> Service {
-        let mut service = Service::default();
-        service.concurrency = self.settings.concurrency.into();
-        service.workspaces.clone_from(&self.settings.workspaces);
-        service.waiting_reason = self.throttle.refusal().map(|refusal| match refusal {
+        let waiting_reason = self.throttle.refusal().map(|refusal| match refusal {
             Refusal::RateLimited => "provider_rate_limited".to_owned(),
             Refusal::Unavailable | Refusal::Failed | Refusal::Internal => {
                 "provider_unavailable".to_owned()
             }
         });
-        service
+        Service {
+            concurrency: self.settings.concurrency.into(),
+            workspaces: self.settings.workspaces.clone(),
+            waiting_reason,
+        }
     }
 
     /// Calls it until it accepts the request, or the outage times out. `path` is that of the `speech` field.

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 /// A provider's protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ProviderKind {
     /// `POST /v1/audio/speech`, of any compatible server.
     OpenAi,
@@ -19,7 +18,6 @@ pub enum ProviderKind {
 /// The `response_format` that an `openai` provider is asked for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum ProviderFormat {
     /// A WAV file.
     #[default]
@@ -33,7 +31,6 @@ pub enum ProviderFormat {
 /// `[speech.providers.NAME]`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct ProviderSettings {
     /// The protocol.
     pub kind: ProviderKind,
