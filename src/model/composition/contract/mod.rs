@@ -8,6 +8,7 @@ mod composition;
 mod content_type;
 mod cuts;
 mod element;
+mod element_given;
 mod element_list;
 pub(super) mod fit_speed;
 pub(crate) mod flex;
@@ -41,8 +42,9 @@ pub use composition::{Composition, Destination, Encoding, S3Destination, Transit
 pub(super) use composition::{CompositionGiven, EncodingGiven, TransitionGiven};
 pub use content_type::ContentType;
 pub use cuts::{SilenceRemoval, SourceRange};
+pub(super) use element::TextGiven;
 pub use element::{Audio, Clip, Common, Element, ElementKind, ElementType, Image, Text, Video};
-pub(super) use element::{ElementGiven, TextGiven};
+pub(super) use element_given::ElementGiven;
 pub(super) use element_list::Elements;
 pub use keyframes::Keyframes;
 pub(crate) use keyframes::{Aspect, inner_path};
