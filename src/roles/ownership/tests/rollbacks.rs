@@ -143,6 +143,10 @@ async fn the_acts_of_a_second_writer_are_not_repeated() {
     original.round().await;
     assert_eq!(original.hold().await, Some(Hold::ALL));
     assert!(original.has_key(key));
+    // The path and its content are a stored format.
+    let noted = std::fs::read_to_string(directory.path().join("data/raft/second-writer-v1"));
+    let clone_id = heartbeat::directory_id(&directory.path().join("snapshot"));
+    assert_eq!(noted.unwrap(), clone_id);
     // The clone has the last beat, as the lost log of a rollback would.
     original.stop().await;
     clone.stop().await;
