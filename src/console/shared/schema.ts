@@ -55,6 +55,7 @@ export type Attempt = {
 export type AttemptFailure = { code: string; message: string };
 export type Batch = {
   created_at: string;
+  deliveries: BatchDeliveries;
   error?: RenderError | null;
   finished_at?: string | null;
   id: string;
@@ -82,6 +83,7 @@ export type BatchCounts = {
   queued: number;
   total: number;
 };
+export type BatchDeliveries = { failed: number; pending: number };
 export type BatchDryRun = {
   excluded_count?: number | null;
   extremes?: BatchExtreme[] | null;
@@ -162,6 +164,7 @@ export type FrameLayout = {
 export type Frames = { done: number; total?: number | null };
 export type Job = {
   created_at: string;
+  delivery_error?: RenderError | null;
   error?: RenderError | null;
   fingerprint?: string | null;
   finished_at?: string | null;
