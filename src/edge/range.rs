@@ -1,6 +1,8 @@
 //! The `Range` header of RFC 9110, for one range. Several ranges are answered with the whole
 //! file, which the standard allows.
 
+use http_range_header::parse_range_header;
+
 /// Which part of a file a request is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wanted {
@@ -19,50 +21,17 @@ pub(super) enum Wanted {
 
 /// The part that `header` selects of a file of `size` bytes. A header that cannot be read counts as none.
 pub(super) fn wanted(header: Option<&str>, size: u64) -> Wanted {
-    let Some(range) = header.and_then(|header| header.trim().strip_prefix("bytes=")) else {
+    let parsed = header.and_then(|header| parse_range_header(header).ok());
+    let Some(ranges) = parsed.filter(|ranges| ranges.len() == 1) else {
         return Wanted::Whole;
     };
-    let Some((first, last)) = range.trim().split_once('-') else {
-        return Wanted::Whole;
-    };
-    match (number(first), number(last)) {
-        (Number::Is(start), Number::Is(last)) if last < start => Wanted::Whole,
-        (Number::Is(start), Number::Is(_) | Number::Absent) if start >= size => {
-            Wanted::Unsatisfiable
-        }
-        (Number::Is(start), Number::Is(last)) => Wanted::Part {
-            start,
-            last: last.min(size - 1),
+    match ranges.validate(size).as_deref() {
+        Ok([range]) => Wanted::Part {
+            start: *range.start(),
+            last: *range.end(),
         },
-        (Number::Is(start), Number::Absent) => Wanted::Part {
-            start,
-            last: size - 1,
-        },
-        (Number::Absent, Number::Is(count)) if count == 0 || size == 0 => Wanted::Unsatisfiable,
-        (Number::Absent, Number::Is(count)) => Wanted::Part {
-            start: size.saturating_sub(count),
-            last: size - 1,
-        },
-        _ => Wanted::Whole,
+        _ => Wanted::Unsatisfiable,
     }
-}
-
-enum Number {
-    Is(u64),
-    Absent,
-    Malformed,
-}
-
-fn number(text: &str) -> Number {
-    let text = text.trim();
-    if text.is_empty() {
-        return Number::Absent;
-    }
-    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Number::Malformed;
-    }
-    // More digits than fit are still a number beyond the end of any file.
-    Number::Is(text.parse().unwrap_or(u64::MAX))
 }
 
 #[cfg(test)]
@@ -80,7 +49,8 @@ mod tests {
             ("bytes=2-99999999999999999999999", part(2, 9)),
             ("bytes=-3", part(7, 9)),
             ("bytes=-30", part(0, 9)),
-            (" bytes= 2 - 5 ", part(2, 5)),
+            ("bytes= 2-5", part(2, 5)),
+            ("bytes=2 - 5", Wanted::Whole),
             ("bytes=10-", Wanted::Unsatisfiable),
             ("bytes=10-12", Wanted::Unsatisfiable),
             ("bytes=-0", Wanted::Unsatisfiable),

@@ -1,29 +1,26 @@
 //! Log time as clients read it: RFC 3339, UTC, milliseconds.
 
-use chrono::{DateTime, Datelike as _, Timelike as _, Utc};
 use cluster::model::{Day, LogTime};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::Offset;
 
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
 /// `time` like `2026-02-28T09:30:00.125Z`.
 pub(crate) fn rfc3339(time: LogTime) -> String {
-    let instant = instant(time.0);
-    let millis = time.0 % 1000;
-    let second = instant.with_nanosecond(0).unwrap_or(instant);
-    format!("{}T{}.{millis:03}Z", second.date_naive(), second.time())
+    format!("{:.3}", instant(time.0))
 }
 
 /// `None` unless `text` is an RFC 3339 time from 1970 on.
 pub(crate) fn parse_rfc3339(text: &str) -> Option<LogTime> {
-    let time = DateTime::parse_from_rfc3339(text).ok()?;
-    u64::try_from(time.timestamp_millis()).ok().map(LogTime)
+    let time: Timestamp = text.parse().ok()?;
+    u64::try_from(time.as_millisecond()).ok().map(LogTime)
 }
 
 /// `day` like `2026-02-28`.
 pub(crate) fn date(day: Day) -> String {
-    instant(u64::from(day.0) * MILLIS_PER_DAY)
-        .date_naive()
-        .to_string()
+    civil_date(u64::from(day.0)).to_string()
 }
 
 /// The inverse of [`date`].
@@ -33,7 +30,7 @@ pub(crate) fn parse_date(text: &str) -> Option<Day> {
 
 /// Start and exclusive end of the calendar month (UTC) that contains `time`.
 pub(super) fn calendar_month(time: LogTime) -> (LogTime, LogTime) {
-    let first_of_month = |day: u64| day - u64::from(instant(day * MILLIS_PER_DAY).day0());
+    let first_of_month = |day: u64| day + 1 - u64::from(civil_date(day).day().unsigned_abs());
     let start = first_of_month(time.0 / MILLIS_PER_DAY);
     let end = first_of_month(start + 31);
     (
@@ -42,12 +39,16 @@ pub(super) fn calendar_month(time: LogTime) -> (LogTime, LogTime) {
     )
 }
 
-/// Saturates at the end of chrono's range.
-fn instant(millis: u64) -> DateTime<Utc> {
-    i64::try_from(millis)
-        .ok()
-        .and_then(DateTime::from_timestamp_millis)
-        .unwrap_or(DateTime::<Utc>::MAX_UTC)
+fn civil_date(day: u64) -> Date {
+    Offset::UTC
+        .to_datetime(instant(day * MILLIS_PER_DAY))
+        .date()
+}
+
+/// Saturates at the end of the year 9999.
+fn instant(millis: u64) -> Timestamp {
+    let millis = i64::try_from(millis).unwrap_or(i64::MAX);
+    Timestamp::from_millisecond(millis).unwrap_or(Timestamp::MAX)
 }
 
 #[cfg(test)]

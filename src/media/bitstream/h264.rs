@@ -109,19 +109,12 @@ impl Sps {
             // What follows may be cut off; the rest of the set stands.
             let _: Option<()> = usability(&mut bits, &mut color, &mut pixel_aspect);
         }
-        let is_rgb = color.matrix == Some(0) && chroma == 3;
         Some(Self {
             coded: Coded {
                 width: width.checked_sub(crop.left)?.checked_sub(crop.right)?,
                 height: height.checked_sub(crop.top)?.checked_sub(crop.bottom)?,
                 pixel_aspect,
-                chroma: match chroma {
-                    0 => Chroma::Monochrome,
-                    1 => Chroma::Yuv420,
-                    2 => Chroma::Yuv422,
-                    _ if is_rgb => Chroma::Rgb,
-                    _ => Chroma::Yuv444,
-                },
+                chroma: sampling(chroma, &color),
                 depth: u8::try_from(depth).ok()?,
                 color,
                 is_interlaced: !is_frames_only,
@@ -134,6 +127,17 @@ impl Sps {
             is_frames_only,
             has_separate_planes: separate,
         })
+    }
+}
+
+/// The sampling of a `chroma_format_idc`, which H.265 shares.
+pub(super) fn sampling(chroma: u32, color: &ColorTags) -> Chroma {
+    match chroma {
+        0 => Chroma::Monochrome,
+        1 => Chroma::Yuv420,
+        2 => Chroma::Yuv422,
+        3 if color.matrix == Some(0) => Chroma::Rgb,
+        _ => Chroma::Yuv444,
     }
 }
 

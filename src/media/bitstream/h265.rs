@@ -1,9 +1,9 @@
 //! H.265 (ITU-T H.265): sequence parameter sets with their usability information, kinds of pictures.
 
 use super::bits::Bits;
-use super::h264::usability;
+use super::h264::{sampling, usability};
 use super::nal::{Form, unescaped, units};
-use super::{Chroma, Coded, Entry, SpsCrop};
+use super::{Coded, Entry, SpsCrop};
 use crate::container::ColorTags;
 
 /// A unit's type.
@@ -51,18 +51,11 @@ fn read(unit: &[u8]) -> Option<(Coded, SpsCrop)> {
     // What follows leads to the usability information; where it cannot be read, that is missing.
     let _: Option<()> = to_usability(&mut bits, sub_layers, chroma)
         .and_then(|()| usability(&mut bits, &mut color, &mut pixel_aspect));
-    let is_rgb = color.matrix == Some(0) && chroma == 3;
     let coded = Coded {
         width: width.checked_sub(crop.left)?.checked_sub(crop.right)?,
         height: height.checked_sub(crop.top)?.checked_sub(crop.bottom)?,
         pixel_aspect,
-        chroma: match chroma {
-            0 => Chroma::Monochrome,
-            1 => Chroma::Yuv420,
-            2 => Chroma::Yuv422,
-            _ if is_rgb => Chroma::Rgb,
-            _ => Chroma::Yuv444,
-        },
+        chroma: sampling(chroma, &color),
         depth: u8::try_from(depth).ok()?,
         color,
         is_interlaced: false,

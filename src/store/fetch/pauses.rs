@@ -8,14 +8,12 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use framelane_types::fault::MAX_ORIGIN_WAIT;
+use framelane_types::fault::{self, MAX_ORIGIN_WAIT, MIN_BACKOFF};
 use tokio::time::Instant;
 use url::{Origin, Url};
 
 use super::{FetchError, Fetcher};
 
-const MIN_BACKOFF: Duration = Duration::from_secs(1);
-const MAX_BACKOFF: Duration = Duration::from_secs(15);
 /// An outage that no download has met for this long after its pause is over.
 const IDLE: Duration = Duration::from_secs(120);
 
@@ -111,7 +109,7 @@ impl Pauses {
             });
         outage.status = status;
         outage.last_seen = now;
-        let backoff = ((now - outage.since) / 4).clamp(MIN_BACKOFF, MAX_BACKOFF);
+        let backoff = fault::backoff(now - outage.since);
         match retry_after {
             Some(delay) => outage.asked_until = outage.asked_until.max(now + delay),
             None if *url != outage.url => outage.backoff_until = now + backoff,
@@ -212,7 +210,7 @@ mod tests {
             delay = pauses.refused("a", &url("broken"), 503, None);
             pauses.check("a", &url("other")).unwrap();
         }
-        assert_eq!(delay, MAX_BACKOFF);
+        assert_eq!(delay, fault::MAX_BACKOFF);
         pauses.refused("a", &url("other"), 503, None);
         pauses.check("a", &url("third")).unwrap_err();
         pauses.served("a", &url("in-progress"));

@@ -222,7 +222,10 @@ fn respond(file: &Path, headers: &HeaderMap, fault: Fault) -> Response {
     if file.ends_with("login/index.m3u8") {
         return (
             StatusCode::FOUND,
-            [("location", "/index.m3u8"), ("set-cookie", "user=1")],
+            [
+                ("location", "/index.m3u8"),
+                ("set-cookie", "user=1; Path=/"),
+            ],
         )
             .into_response();
     }
@@ -232,7 +235,7 @@ fn respond(file: &Path, headers: &HeaderMap, fault: Fault) -> Response {
     if file.ends_with("index.m3u8") {
         return ([("set-cookie", "token=1; Path=/")], bytes).into_response();
     }
-    assert_eq!(headers["cookie"], "user=1; token=1");
+    assert_eq!(headers["cookie"], "token=1; user=1");
     let Some(range) = headers
         .get("range")
         .filter(|_| fault != Fault::IgnoresRanges)

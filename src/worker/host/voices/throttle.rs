@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+pub(super) use cluster::model::fault::MAX_BACKOFF;
+use cluster::model::fault::{self, MIN_BACKOFF};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-const MIN_BACKOFF: Duration = Duration::from_secs(1);
-pub(super) const MAX_BACKOFF: Duration = Duration::from_secs(15);
 /// The time in which a lowered limit rises by one call.
 const RAISE_INTERVAL: Duration = Duration::from_secs(3);
 /// An outage that no call has probed for this long is assumed to be over.
@@ -225,8 +225,7 @@ impl Throttle {
 
     /// The interval between probes. Once the outage has timed out, calls are sent, and fail, without a delay.
     fn backoff(&self, age: Duration) -> Duration {
-        let backoff = (age / 4).clamp(MIN_BACKOFF, MAX_BACKOFF);
-        backoff.min(self.outage_timeout.saturating_sub(age))
+        fault::backoff(age).min(self.outage_timeout.saturating_sub(age))
     }
 
     /// The latest refusal of the current outage. That of one voice counts unless another has recently succeeded.
