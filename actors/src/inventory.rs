@@ -52,7 +52,7 @@ pub struct Service {
 }
 
 impl Inventory {
-    /// The start of the capabilities that name a codec which the node cannot encode. Older nodes announce none.
+    /// The start of the capabilities that name a codec which the node cannot encode.
     pub const MISSING_ENCODER: &str = "missing-encoder:";
 
     /// The codecs that the node cannot encode.
@@ -76,7 +76,7 @@ impl Inventory {
         self.fonts == other.fonts && self.missing_encoders().eq(other.missing_encoders())
     }
 
-    /// Whether the node meets `requirement`. Older nodes announce only their speech model.
+    /// Whether the node meets `requirement`. A speech model is announced by its name.
     pub fn meets(&self, requirement: &Requirement) -> bool {
         self.capabilities.contains(&requirement.capability)
             || requirement.capability == Requirement::SPEECH && !self.speech_model.is_empty()

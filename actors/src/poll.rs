@@ -30,12 +30,12 @@ pub struct Poll {
     pub free_transfers: u32,
     /// Takes nothing new.
     pub draining: bool,
-    /// The costs of `reports`. `None`: the node's build is below level 13. They travel in an [`ExtendedPoll`].
+    /// The costs of `reports`. They travel in an [`ExtendedPoll`].
     #[serde(skip)]
-    pub costs: Option<Vec<AttemptCost>>,
+    pub costs: Vec<AttemptCost>,
 }
 
-/// A poll with the fields of level 13, which older builds could not decode.
+/// A poll with its costs, as it travels.
 pub type ExtendedPoll = (Poll, Option<Vec<AttemptCost>>);
 
 /// An answer with the [`Extension`] of each of its assignments.
@@ -180,6 +180,6 @@ pub trait Leader: Send + Sync + 'static {
     fn announce(&self, node: NodeId, inventory: Inventory) -> BoxFuture<'static, ()>;
 
     /// Asks for the state of a node, and has it given work again if it is quarantined and proven.
-    /// `None`: nobody who knows has answered. Leaders of earlier builds do not.
+    /// `None`: nobody who knows has answered.
     fn standing(&self, query: StandingQuery) -> BoxFuture<'static, Option<NodeState>>;
 }

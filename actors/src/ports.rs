@@ -104,18 +104,26 @@ pub struct Assignment {
     pub ingest: Option<Asset>,
     /// For a delivery: the render whose artifact is to be copied, and the artifact.
     pub deliver: Option<(JobId, Artifact)>,
-    /// The fields of level 13. They travel in an [`ExtendedAnswer`](crate::poll::ExtendedAnswer).
+    /// These travel in an [`ExtendedAnswer`](crate::poll::ExtendedAnswer).
     #[serde(skip)]
     pub extension: Extension,
 }
 
-/// What level 13 adds to an [`Assignment`].
+/// Two constants on the wire: the cluster has stages, and no node lacks them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FixedFlags(bool, bool);
+
+impl Default for FixedFlags {
+    fn default() -> Self {
+        Self(true, false)
+    }
+}
+
+/// The stages and meters of an [`Assignment`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Extension {
-    /// The cluster accepts [`TaskOutput::Deferred`] and [`Failure::SHORTCUT`].
-    pub supports_stages: bool,
-    /// For a prepare: some live node is too old to run auxiliary tasks.
-    pub has_older_nodes: bool,
+    /// Render nodes of 0.1.5 expect these first.
+    pub fixed: FixedFlags,
     /// The stage of an auxiliary task.
     pub stage: Option<Stage>,
     /// The stages that the task has asked for, each with its outputs.
@@ -130,31 +138,6 @@ pub struct Extension {
     #[serde(skip)]
     pub retry_after: RetryAfter,
 }
-
-/// Most inputs that one failure blames: the next join blames the rest.
-const MOST_BLAMED: usize = 1000;
-
-/// The path of a join's failure that blames these of its inputs (segments in order, then the
-/// sound), such as `inputs[1,4,7]`: their tasks are then done again.
-pub fn damaged_inputs_path(inputs: &[usize]) -> String {
-    let blamed = &inputs[..inputs.len().min(MOST_BLAMED)];
-    let numbers: Vec<String> = blamed.iter().map(ToString::to_string).collect();
-    format!("inputs[{}]", numbers.join(","))
-}
-
-/// The inputs that a join's failure blames, if it blames any.
-pub fn damaged_inputs(path: &str) -> Option<Vec<u32>> {
-    let numbers = path.strip_prefix("inputs[")?.strip_suffix(']')?;
-    let blamed = numbers.split(',').map(|number| number.parse().ok());
-    blamed.take(MOST_BLAMED).collect()
-}
-
-/// The path of a prepare's failure that finds fetched sources gone: they are then fetched
-/// again.
-pub const LOST_SOURCES: &str = Failure::SOURCES;
-
-/// What the message of a failure begins with where a worker's graphics device went away.
-pub const LOST_DEVICE: &str = "GPU device was lost";
 
 /// The answer of a webhook receiver.
 #[derive(Debug, Clone, PartialEq, Eq)]

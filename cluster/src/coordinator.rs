@@ -307,10 +307,15 @@ impl Coordinator {
         self.inner.group.member.applied()
     }
 
-    /// Receives whether this process leads, whenever that changes: with all of the past applied,
-    /// and with the time of the voters.
+    /// Receives whether this process is to do the leader's work, whenever that changes. It then leads, with all of the
+    /// past applied and with the time of the voters, and the cluster has reached [`crate::model::Level::SERVING`].
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
-        self.inner.group.proposer.leadership()
+        self.inner.group.proposer.work()
+    }
+
+    /// The term in which this process leads, at any level.
+    pub fn term(&self) -> Option<u64> {
+        self.inner.group.proposer.term()
     }
 
     /// The group as this node sees it.

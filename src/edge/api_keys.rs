@@ -129,7 +129,7 @@ pub(super) async fn create(
         validate(json.value()).map_err(ApiError::validation)
     });
     let request = judged.await?;
-    // Spares the Raft log, and is the only check below level 9.
+    // Spares the Raft log.
     if keys_of(&edge, &client.workspace).await?.len() >= MAX_WORKSPACE_KEYS {
         return Err(too_many_keys());
     }

@@ -269,6 +269,7 @@ impl Shared {
     /// # Errors
     /// 503 without an outcome, and 403 if the workspace's erasure started first.
     pub(super) async fn propose(&self, command: Command) -> Result<Outcome, ApiError> {
+        self.require_level(&command)?;
         let begun = Instant::now();
         let is_act = Act::is(&command);
         let outcome = self.parts.coordinator.propose(command).await;

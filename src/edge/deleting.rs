@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{Asset, AssetId, Level, Subject, TaskId};
+use cluster::model::{Asset, AssetId, Subject, TaskId};
 
 use super::assets::kind_name;
 use super::context::Edge;
@@ -11,33 +11,6 @@ use super::error::{ApiError, Code};
 use crate::store::speech_cache::Entries;
 
 impl Edge {
-    /// Proposes `command` if the cluster's level has it: an older member could not decode the log entry.
-    pub(super) async fn propose_if_supported(
-        &self,
-        operation: &str,
-        command: Command,
-    ) -> Result<Outcome, ApiError> {
-        self.require_level(operation, *command.levels().start())?;
-        self.propose(command).await
-    }
-
-    /// A 503 below the level `needed`.
-    pub(super) fn require_level(&self, operation: &str, needed: Level) -> Result<(), ApiError> {
-        let level = self.state().level;
-        if level < needed {
-            let message = format!(
-                "Cannot {operation}: the cluster is at level {level}, and this needs level {needed}. \
-                 The level rises within 30 s after every coordinator and edge has been upgraded."
-            );
-            return Err(ApiError::new(Code::NotReady, &message).with_detail(
-                "level",
-                "unavailable",
-                message,
-            ));
-        }
-        Ok(())
-    }
-
     /// Deletes a ready or failed asset. Returns its last state.
     pub(super) async fn purge_asset(
         &self,
@@ -67,7 +40,7 @@ impl Edge {
             workspace: workspace.to_owned(),
         };
         let operation = format!("delete the {}", kind_name(id));
-        match self.propose_if_supported(&operation, command).await? {
+        match self.propose(command).await? {
             Outcome::Accepted => {
                 self.once(|state| (!state.assets.contains_key(&id)).then_some(()))
                     .await?;

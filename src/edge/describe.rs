@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::model::{
-    Artifact, DestinationStatus, Failure, FrameIndex, FrameRate, JobError, JobStatus, Label,
-    LogTime,
+    Artifact, DestinationStatus, FrameIndex, FrameRate, JobError, JobStatus, Label, LogTime,
 };
 use cluster::state::Job;
 use framelane_model::faces::FACES;
@@ -438,14 +437,10 @@ impl From<&JobError> for RenderErrorBody {
             code: error.code.clone(),
             message: error.message.clone(),
             details: error
-                .path
-                .iter()
-                // Names no element. Levels before 4 keep it.
-                .filter(|path| {
-                    ![Failure::STORE, Failure::PLAN, Failure::DEVICE].contains(&path.as_str())
-                })
+                .field()
+                .into_iter()
                 .map(|path| Detail {
-                    path: path.clone(),
+                    path: path.to_owned(),
                     code: error.code.clone(),
                     message: error.message.clone(),
                     suggestion: None,

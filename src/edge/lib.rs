@@ -35,6 +35,7 @@ mod forgetting;
 mod held_body;
 mod high_water;
 mod imports;
+mod level;
 mod mcp;
 mod memory;
 mod offers;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use cluster::model::{Level, NodeState};
+use cluster::model::NodeState;
 use cluster::state::Job;
 use framelane_model::capability::Capability;
 
@@ -120,14 +120,6 @@ impl Edge {
     ) -> Result<Vec<Violation>, ApiError> {
         /// Nodes announce themselves to a new leader within some seconds.
         const ATTEMPTS: u32 = 80;
-        for capability in needed.keys() {
-            match capability {
-                Capability::Transcription => self.require_level("transcribe speech", Level(11))?,
-                Capability::Faces => self.require_level("detect faces", Level::STAGES)?,
-                Capability::People => self.require_level("remove a background", Level::PINS)?,
-                _ => self.require_level("synthesise speech", Level::STAGES)?,
-            }
-        }
         let mut violations = Vec::new();
         for _ in 0..ATTEMPTS {
             if needed.is_empty() || self.is_scaled_to_zero() {

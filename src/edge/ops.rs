@@ -11,7 +11,7 @@ use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
-use cluster::model::{JobStatus, LogTime, NodeState};
+use cluster::model::{JobStatus, Level, LogTime, NodeState};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -85,6 +85,8 @@ pub(crate) async fn ready(State(edge): State<Edge>) -> Result<Json<ReadyBody>, A
     if !is_led || edge.parts.coordinator.catch_up().await.is_err() {
         missing.push(("leader", "the cluster has no leader"));
     }
+    let level = edge.wait_for(Level::SERVING);
+    missing.extend(level.as_deref().map(|problem| ("level", problem)));
     for (check, problem) in checks(&edge).await {
         missing.extend(problem.map(|problem| (check, problem)));
     }

@@ -1,7 +1,7 @@
 //! Recognises the signed links to a workspace's own render files among a request's sources. Every other URL is downloaded
 //! behind the address guard.
 
-use cluster::model::{JobId, Level, LogTime};
+use cluster::model::{JobId, LogTime};
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -70,7 +70,7 @@ impl Shared {
             signature: &link.signature,
         };
         let state = self.state();
-        if state.level < Level::LINKS || self.signer.check(name, claim, submitted).is_err() {
+        if self.signer.check(name, claim, submitted).is_err() {
             return Ok(None);
         }
         let Some(job) = state

@@ -11,6 +11,9 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// understand.
 const PROTOCOL: u32 = 1;
 
+/// The previous release. A cluster of an older one is stopped for its upgrade.
+const OLDEST_PEER: &str = "0.1.5";
+
 const VERSION_HEADER: HeaderName = HeaderName::from_static("framelane-version");
 const PROTOCOL_HEADER: HeaderName = HeaderName::from_static("framelane-protocol");
 const CLUSTER_HEADER: HeaderName = HeaderName::from_static("framelane-cluster");
@@ -98,6 +101,13 @@ impl Handshake {
                 readable(theirs),
             ));
         }
+        let version = readable(headers.get(VERSION_HEADER));
+        if numbers(version) < numbers(OLDEST_PEER) {
+            return Err(format!(
+                "version {VERSION} works only with {OLDEST_PEER} and later, but the peer has version {version}: \
+                 stop every process of the cluster, upgrade them, and start them again"
+            ));
+        }
         match (self.cluster.get(), headers.get(CLUSTER_HEADER)) {
             (Some(ours), Some(theirs)) if ours != theirs => Err(format!(
                 "this node belongs to cluster `{}`, but the peer belongs to cluster `{}`",
@@ -117,6 +127,11 @@ impl Handshake {
     }
 }
 
+fn numbers(version: &str) -> Vec<u32> {
+    let parts = version.split(['.', '-']);
+    parts.map_while(|part| part.parse().ok()).collect()
+}
+
 fn readable(value: Option<&HeaderValue>) -> &str {
     value
         .and_then(|value| value.to_str().ok())
@@ -126,6 +141,25 @@ fn readable(value: Option<&HeaderValue>) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_peer_before_the_previous_release_is_rejected() {
+        let handshake = Handshake::default();
+        for (version, is_accepted) in [
+            ("0.1.0", false),
+            ("0.1.4", false),
+            ("0.1.5", true),
+            ("0.1.10", true),
+            ("0.3.0-rc.1", true),
+        ] {
+            let mut headers = HeaderMap::new();
+            handshake.sign(&mut headers);
+            headers.insert(VERSION_HEADER, HeaderValue::from_static(version));
+            let problem = handshake.verify(&headers).err();
+            assert_eq!(problem.is_none(), is_accepted, "{version}");
+            assert!(problem.is_none_or(|problem| problem.contains(version)));
+        }
+    }
 
     #[test]
     fn a_process_joins_one_cluster_and_clones_share_it() {

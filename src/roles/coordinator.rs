@@ -45,8 +45,7 @@ pub(crate) use job_log::report_jobs;
 pub(crate) use leader_view::{LeaderSight, NODE_DETAILS, ViewSource, follow as follow_leader};
 pub(crate) use members::InternalLink;
 pub(crate) use node_routes::{
-    CLUSTER, COORDINATORS, CoordinatorFacts, EXTENDED_POLL, INVENTORY, Nodes, POLL, REGISTER,
-    STANDING, Welcome,
+    CLUSTER, COORDINATORS, CoordinatorFacts, INVENTORY, Nodes, POLL, REGISTER, STANDING, Welcome,
 };
 pub(crate) use preview_relay::{
     DEMAND as PREVIEW_DEMAND, DRAW as PREVIEW_DRAW, DRAWN as PREVIEW_DRAWN, Drawn,

@@ -7,10 +7,8 @@ use std::time::Duration;
 
 use actors::ports::Clock as _;
 use axum::Router;
-use axum::http::StatusCode;
 use axum::routing::post;
 use bytes::Bytes;
-use cluster::codec;
 use cluster::coordinator::{Member, Timing};
 use cluster::model::LogTime;
 use futures::future::join_all;
@@ -20,8 +18,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::ClusterLog;
 use super::clock_jumps::ClockJumps;
-use super::coordinator::{CLUSTER, Rounds, Welcome};
-use crate::internal::{CallError, Client, require};
+use super::coordinator::Rounds;
+use crate::internal::{Client, require};
 use crate::settings::{Retention, Role, Settings};
 use crate::store::{ObjectStore, fail_fast};
 use crate::telemetry::metrics::operations as metrics;
@@ -176,22 +174,8 @@ impl Drift {
 
     async fn ask(&self, address: &str) -> Option<Table> {
         let client = self.client.as_ref()?;
-        let call = |path| client.call(address, path, Bytes::new(), self.timeout);
-        match call(SETTINGS).await {
-            Ok(body) => serde_json::from_slice(&body).ok(),
-            // An older release tells only what it shares with edges.
-            Err(CallError::Refused { status, .. }) if status == StatusCode::NOT_FOUND => {
-                let welcome: Welcome = codec::decode(&call(CLUSTER).await.ok()?).ok()?;
-                let mut settings = Settings::default();
-                settings.adopt(welcome.settings);
-                let mut table = table(&settings);
-                table.retain(|name, _| {
-                    name == "retention.artifacts" || !name.starts_with("retention.")
-                });
-                Some(table)
-            }
-            Err(_) => None,
-        }
+        let body = client.call(address, SETTINGS, Bytes::new(), self.timeout);
+        serde_json::from_slice(&body.await.ok()?).ok()
     }
 
     fn publish(&self, differences: Differences, retention: Option<&Retention>) {
@@ -241,23 +225,21 @@ fn differences(tables: &BTreeMap<String, Table>) -> Differences {
     differences
 }
 
-/// `None` if no table has `retention.artifacts`, which every release reports.
+/// `None` without any table.
 fn longest(tables: &BTreeMap<String, Table>) -> Option<Retention> {
     let longest = |field: &str| {
         let name = format!("retention.{field}");
         let values = tables.values().filter_map(|table| table.get(&name));
         values.filter_map(|value| parse_duration(value).ok()).max()
     };
-    // Only an edge of older coordinators lacks the others, and it deletes nothing by them.
-    let or_forever = |field: &str| longest(field).unwrap_or(Duration::MAX);
     Some(Retention {
         artifacts: longest("artifacts")?,
-        jobs: or_forever("jobs"),
-        attempt_files: or_forever("attempt_files"),
-        assets: or_forever("assets"),
-        failed_assets: or_forever("failed_assets"),
-        webhook_log: or_forever("webhook_log"),
-        orphans: or_forever("orphans"),
+        jobs: longest("jobs")?,
+        attempt_files: longest("attempt_files")?,
+        assets: longest("assets")?,
+        failed_assets: longest("failed_assets")?,
+        webhook_log: longest("webhook_log")?,
+        orphans: longest("orphans")?,
     })
 }
 

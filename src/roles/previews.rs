@@ -191,7 +191,7 @@ impl PreviewSource {
 
     async fn take(&self) -> Taken {
         if let Some(log) = self.log.as_ref().filter(|log| log.leads()) {
-            return self.relay.take(Some(self.node), log).await;
+            return self.relay.take(self.node, log).await;
         }
         self.leader.take_preview(self.node).await
     }

@@ -2,10 +2,20 @@
 
 use std::time::Duration;
 
-use super::{Failure, TaskKind};
+use super::{Cause, Failure, TaskKind};
 
 /// The longest that a job waits for the origins of its sources, in all.
 pub const MAX_ORIGIN_WAIT: Duration = Duration::from_secs(600);
+
+/// The shortest interval between two probes of an origin or provider that is down.
+pub const MIN_BACKOFF: Duration = Duration::from_secs(1);
+/// The longest one.
+pub const MAX_BACKOFF: Duration = Duration::from_secs(15);
+
+/// The interval between probes during an outage of this `age`.
+pub fn backoff(age: Duration) -> Duration {
+    (age / 4).clamp(MIN_BACKOFF, MAX_BACKOFF)
+}
 
 /// Whose fault a failure is. Only a render's own always uses up one of its attempts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,27 +37,22 @@ pub enum Fault {
 }
 
 impl Failure {
-    /// The `path` of a failure because fetched sources are gone.
-    pub const SOURCES: &str = "sources";
-
-    /// The `path` with which the leader asks for a plan on another fingerprint.
-    pub const FINGERPRINT: &str = "fingerprint";
-
     /// The `code` with which the leader asks for a wait for an origin. It keeps its `path`, the source's field.
     pub const ORIGIN: &str = "source_unavailable";
 
     /// Whose fault it is, if a task of this `kind` has met it.
     pub fn fault(&self, kind: TaskKind) -> Fault {
         let is_download = matches!(kind, TaskKind::Fetch | TaskKind::Ingest);
-        match self.path.as_deref() {
+        match self.cause() {
             _ if self.permanent => Fault::Render,
-            Some(Self::STORE) => Fault::Store,
+            Some(Cause::Store) => Fault::Store,
             // A source may fit on no disk, so a download does not wait for space.
-            Some(Self::NO_SPACE) if !kind.is_transfer() => Fault::Space,
-            Some(Self::DEVICE) => Fault::Node,
-            Some(Self::FINGERPRINT) => Fault::Fingerprint,
-            Some(Self::PLAN | Self::STAGES | Self::SHORTCUT | Self::SOURCES) => Fault::Input,
-            Some(path) if path.starts_with("inputs[") => Fault::Input,
+            Some(Cause::NoSpace) if !kind.is_transfer() => Fault::Space,
+            Some(Cause::Device) => Fault::Node,
+            Some(Cause::Fingerprint) => Fault::Fingerprint,
+            Some(
+                Cause::Plan | Cause::Stages | Cause::Shortcut | Cause::Sources | Cause::Inputs(_),
+            ) => Fault::Input,
             _ if self.code == Self::ORIGIN && is_download => Fault::Origin,
             // A delivery has this code for its destination too.
             _ if self.code == "storage_unavailable" && (is_download || !kind.is_transfer()) => {
@@ -57,7 +62,7 @@ impl Failure {
         }
     }
 
-    /// Whether a lack of memory may have caused it. Earlier builds report only the signal of an OOM kill.
+    /// Whether a lack of memory may have caused it. Stored failures may have only the signal of an OOM kill.
     pub fn is_of_memory(&self) -> bool {
         self.code == "limit_exceeded"
             || self.message.contains("render.worker_memory")
@@ -87,14 +92,14 @@ mod tests {
             (Failure::ORIGIN, element, Fetch, Fault::Origin),
             (Failure::ORIGIN, None, Ingest, Fault::Origin),
             (Failure::ORIGIN, None, Join, Fault::Render),
-            ("engine_error", Some(Failure::DEVICE), Join, Fault::Node),
+            ("engine_error", Some("gpu"), Join, Fault::Node),
             (storage, None, Join, Fault::Node),
             (storage, element, Fetch, Fault::Node),
-            (storage, Some(Failure::NO_SPACE), Ingest, Fault::Node),
-            (storage, Some(Failure::NO_SPACE), Join, Fault::Space),
-            (storage, Some(Failure::STORE), Deliver, Fault::Store),
+            (storage, Some("storage"), Ingest, Fault::Node),
+            (storage, Some("storage"), Join, Fault::Space),
+            (storage, Some("store"), Deliver, Fault::Store),
             (storage, None, Deliver, Fault::Render),
-            (storage, Some(Failure::SOURCES), Join, Fault::Input),
+            (storage, Some("sources"), Join, Fault::Input),
             ("engine_error", Some("inputs[1,4]"), Join, Fault::Input),
         ] {
             let mut failure = Failure {

@@ -6,6 +6,7 @@
 
 mod access;
 mod asset;
+mod cause;
 mod cost;
 pub mod disk_space;
 pub mod fault;
@@ -13,6 +14,7 @@ pub mod file_kind;
 mod frames;
 mod ids;
 mod job;
+mod level;
 mod node;
 mod object;
 mod project;
@@ -27,16 +29,18 @@ pub use access::{ApiKey, Day, DayUsage, is_workspace_name};
 pub use asset::{
     Arrival, Asset, AssetId, AssetKind, AssetStatus, AssetUse, Ingested, NewAsset, PartLayout,
 };
+pub use cause::Cause;
 pub use cost::{Cost, CostMeter, process_cpu_time};
 pub use frames::{FrameIndex, FrameRange, FrameRate};
 pub use ids::{
     Boot, Epoch, Generation, Incarnation, JobId, Level, LogIndex, LogTime, NodeId, NotAnId,
-    RanTime, RunNumber, Seq, UnknownLevel,
+    RanTime, RunNumber, Seq,
 };
 pub use job::{
     Admission, Artifact, DestinationStatus, IdempotencyRow, JobError, JobKind, JobStatus,
     NewRender, OutboxRow, Submission,
 };
+pub use level::UnknownLevel;
 pub use node::{Fingerprint, NodeInfo, NodeState, Registration, Roles};
 pub use object::{Digest, ObjectKey, ObjectRef, longest_transfer};
 pub use project::{NewBatch, Origin, Project, ProjectVersion};

@@ -113,60 +113,15 @@ pub enum AttemptOutcome {
 /// Why an attempt made no output.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// A code of API.md §4, such as `invalid_source`.
+    /// An error code of the API, such as `invalid_source`.
     pub code: String,
     /// A sentence for the client.
     pub message: String,
-    /// The element at fault as a path, such as `elements[1].source_url`.
+    /// The path of a field, such as `elements[1].source_url`, or that of a cause. [`Self::field`] and [`Self::cause`]
+    /// tell them apart.
     pub path: Option<String>,
     /// No retry can help: the job fails at once.
     pub permanent: bool,
-}
-
-impl Failure {
-    /// The `path` of a failure for want of space in the store. It names no element.
-    pub const NO_SPACE: &str = "storage";
-
-    /// The `path` of a failure because the object store did not work. It names no element either.
-    pub const STORE: &str = "store";
-
-    /// The `path` of a failure because the plan cannot be read, such as that of an earlier build. It names no
-    /// element either.
-    pub const PLAN: &str = "plan";
-
-    /// The `path` of a failure because the node's GPU is lost or is not the registered one.
-    pub const DEVICE: &str = "gpu";
-
-    /// The `path` of a failure that may be due to an optimisation. The task runs again without any, and is not charged.
-    pub const SHORTCUT: &str = "shortcut";
-
-    /// The `path` of a failure because a stage's payload or output is missing or damaged. The stages run again.
-    pub const STAGES: &str = "stages";
-
-    /// Whether its `path` is [`Self::SHORTCUT`] or [`Self::STAGES`].
-    pub fn asks_for_restart(&self) -> bool {
-        matches!(self.path.as_deref(), Some(Self::SHORTCUT | Self::STAGES))
-    }
-
-    /// Whether the node's GPU is at fault.
-    pub fn is_of_device(&self) -> bool {
-        self.path.as_deref() == Some(Self::DEVICE)
-    }
-
-    /// Whether the plan cannot be read.
-    pub fn is_of_plan(&self) -> bool {
-        self.path.as_deref() == Some(Self::PLAN)
-    }
-
-    /// Whether the object store did not work.
-    pub fn is_of_store(&self) -> bool {
-        !self.permanent && self.path.as_deref() == Some(Self::STORE)
-    }
-
-    /// Whether there was no room for what was to be written.
-    pub fn is_for_want_of_space(&self) -> bool {
-        !self.permanent && self.path.as_deref() == Some(Self::NO_SPACE)
-    }
 }
 
 /// What an accepted report leaves behind.

@@ -1,10 +1,10 @@
-//! Errors of the layers below as the failures that clients read: API.md §4's codes, the
+//! Errors of the layers below as the failures that clients read: the API's codes, the
 //! element at fault, and whether trying again can help. The one place that decides.
 
 use std::time::Duration;
 
-use actors::ports::{Assignment, LOST_DEVICE};
-use cluster::model::Failure;
+use actors::ports::Assignment;
+use cluster::model::{Cause, Failure};
 
 use crate::media::MediaError;
 use crate::plan::PlanError;
@@ -38,7 +38,7 @@ pub fn engine(message: impl Into<String>) -> Failure {
 /// A plan that this build cannot read.
 pub(super) fn of_plan(error: &PlanError) -> Failure {
     let message = format!("failed to read the plan: {error}");
-    passing("engine_error", message, Some(Failure::PLAN))
+    passing("engine_error", message, Some(&Cause::Plan.path()))
 }
 
 /// A source that could not be fetched; `path` names the field that uses it.
@@ -47,7 +47,11 @@ pub(super) fn of_fetch(error: &FetchError, path: &str) -> Failure {
     Failure {
         code: error.code().to_owned(),
         message: format!("failed to fetch {path}: {error}"),
-        path: Some(if is_of_store { Failure::STORE } else { path }.to_owned()),
+        path: Some(if is_of_store {
+            Cause::Store.path()
+        } else {
+            path.to_owned()
+        }),
         permanent: error.is_permanent(),
     }
 }
@@ -123,13 +127,12 @@ pub(super) fn of_render(error: &RenderError, path: Option<&str>) -> Failure {
         RenderError::Font(_) => permanent("font_unavailable", message, path),
         RenderError::Picture(_) => permanent("invalid_source", message, path),
         RenderError::Limit(_) => permanent("limit_exceeded", message, path),
-        // An older leader recognises it by the message.
         RenderError::DeviceLost(why) => passing(
             "engine_error",
-            format!("{LOST_DEVICE}: {why}"),
-            Some(Failure::DEVICE),
+            format!("GPU device was lost: {why}"),
+            Some(&Cause::Device.path()),
         ),
-        RenderError::NoAdapter(_) => passing("engine_error", message, Some(Failure::DEVICE)),
+        RenderError::NoAdapter(_) => passing("engine_error", message, Some(&Cause::Device.path())),
         RenderError::OutOfMemory(_) => passing("limit_exceeded", message, path),
         RenderError::FontFile(_) => passing("engine_error", message, path),
     }
@@ -169,7 +172,7 @@ pub(super) fn of_store(error: &StoreError) -> Failure {
         StoreError::Io(source) if error.is_outage() => passing(
             "storage_unavailable",
             format!("the object store is unavailable: {source}"),
-            Some(Failure::STORE),
+            Some(&Cause::Store.path()),
         ),
         StoreError::Io(source) if source.raw_os_error().is_none() => passing(
             "storage_unavailable",
@@ -187,7 +190,13 @@ pub(super) fn of_store(error: &StoreError) -> Failure {
 /// A join's inputs that are not what was committed, and why the first is not; their tasks have
 /// to be done again.
 pub(super) fn damaged_inputs(inputs: &[usize], first: &StoreError) -> Failure {
-    let path = actors::ports::damaged_inputs_path(inputs);
+    let path = Cause::Inputs(
+        inputs
+            .iter()
+            .filter_map(|&input| input.try_into().ok())
+            .collect(),
+    )
+    .path();
     let others = match inputs.len() {
         0 | 1 => String::new(),
         count => format!(" (the first of {count})"),
@@ -200,19 +209,19 @@ pub(super) fn damaged_inputs(inputs: &[usize], first: &StoreError) -> Failure {
 
 /// A failure of a task that had only parts of its sources.
 pub(super) fn of_partial_sources(failure: Failure) -> Failure {
-    let is_of_node =
-        failure.is_of_device() || failure.is_of_plan() || failure.is_for_want_of_space();
+    let is_of_node = matches!(failure.cause(), Some(Cause::Device | Cause::Plan))
+        || failure.is_for_want_of_space();
     if is_of_node || failure.permanent && failure.code != "invalid_source" {
         return failure;
     }
     let message = format!("retrying with whole sources: {}", failure.message);
-    passing(&failure.code, message, Some(Failure::SHORTCUT))
+    passing(&failure.code, message, Some(&Cause::Shortcut.path()))
 }
 
 /// There is no room for what was to be written.
 fn no_space() -> Failure {
-    let path = Some(Failure::NO_SPACE);
-    passing("storage_unavailable", "storage is full", path)
+    let path = Cause::NoSpace.path();
+    passing("storage_unavailable", "storage is full", Some(&path))
 }
 
 /// A scratch file that could not be read or written.

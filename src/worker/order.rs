@@ -359,8 +359,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, serde_json::Error>
     serde_json::from_slice(bytes)
 }
 
-/// Bytes of a preview request. With `late`, its composition is a stand-in, and the bytes are a pair, which
-/// an older node rejects instead of drawing that.
+/// Bytes of a preview request. With `late`, its composition is a stand-in, and the bytes are a pair.
 ///
 /// # Errors
 /// As [`encode`].

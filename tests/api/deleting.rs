@@ -140,7 +140,7 @@ async fn a_deleted_upload_keeps_its_undelivered_event() {
 }
 
 #[tokio::test]
-async fn deleting_needs_level_8_and_the_owning_workspace() {
+async fn deleting_needs_the_level_and_the_owning_workspace() {
     let world = World::new();
     let job = world.submit().await;
     world.complete(job, b"film").await;
@@ -157,7 +157,7 @@ async fn deleting_needs_level_8_and_the_owning_workspace() {
         assert_error(
             &world.ask("POST", &path, Some(&own)).await,
             503,
-            "needs level 8",
+            "needs level 22",
         );
     }
     assert_eq!(world.coordinator.state(), state, "nothing was proposed");

@@ -1,11 +1,9 @@
 //! `erase_row`: a purge that also removes the row's cells from its batch.
 #![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
-use std::sync::Arc;
-
 use actors::ports::Coordinator as _;
 use cluster::command::Command;
-use cluster::model::{Epoch, JobError, JobId, Level, TaskKind};
+use cluster::model::{Epoch, JobError, JobId, TaskKind};
 use framelane::store::{ObjectStore as _, keys};
 use serde_json::json;
 
@@ -230,10 +228,6 @@ async fn a_rejected_erasure_purges_nothing() {
         "erase_row",
     );
     world.delete(&batch).await;
-    let mut state = world.coordinator.state();
-    Arc::make_mut(&mut state).level = Level::LATE_USAGE;
-    world.coordinator.restore(&state);
-    assert_has(&post(&world, &erasure(row)).await, 503, "level 15");
     path_of(&post(&world, &format!("{batch}/retry")).await);
     let stranger = world.key(Some("another"));
     assert_has(

@@ -1,10 +1,7 @@
 //! Batches of exports as they are: `columns`, `where` and `skip_invalid`.
 #![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
-use std::sync::Arc;
-
 use actors::ports::Coordinator as _;
-use cluster::model::Level;
 use framelane::store::{ObjectStore as _, keys};
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -126,10 +123,6 @@ async fn only_the_faults_of_some_rows_are_skipped() {
         *body.pointer_mut(field).unwrap() = value;
         assert_has(&world.post("/v1/batches", &body).await, 422, message);
     }
-    let mut state = cluster::State::default();
-    state.level = Level::SUBTITLE_FILES;
-    world.coordinator.restore(&Arc::new(state));
-    assert_has(&world.post("/v1/batches", &export()).await, 503, "level 18");
 }
 
 #[tokio::test]

@@ -1,11 +1,9 @@
 //! Templates in requests, and `/v1/projects`.
 #![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
-use std::sync::Arc;
-
 use actors::ports::Coordinator as _;
 use cluster::command::{Command, Trim};
-use cluster::model::{Day, Level, LogTime};
+use cluster::model::{Day, LogTime};
 use framelane::store::ObjectStore as _;
 use serde_json::{Value, json};
 
@@ -247,30 +245,6 @@ async fn replays_of_projects_and_batches_are_not_rate_limited() {
             200,
             created["id"].as_str().unwrap(),
         );
-    }
-}
-
-#[tokio::test]
-async fn nothing_is_stored_below_state_level_10() {
-    let world = World::new();
-    let mut state = cluster::State::default();
-    state.level = Level(9);
-    world.coordinator.restore(&Arc::new(state));
-    for path in ["/v1/projects", "/v1/batches"] {
-        assert_has(&world.post(path, &json!({})).await, 503, "not_ready");
-    }
-}
-
-#[tokio::test]
-async fn a_subtitle_file_needs_state_level_17() {
-    let world = World::new();
-    let mut state = cluster::State::default();
-    state.level = Level::WORKSPACES;
-    world.coordinator.restore(&Arc::new(state));
-    for (output, status, text) in [("video", 202, "queued"), ("both", 503, "level 17")] {
-        let body = json!({"elements": [
-            {"type": "text", "captions_url": "https://example.com/a.srt", "captions_output": output}]});
-        assert_has(&world.post("/v1/renders", &body).await, status, text);
     }
 }
 

@@ -275,6 +275,16 @@ async fn below_the_level_only_reads_and_plain_keys_work() {
     for (method, path, body) in [
         ("PATCH", DEFAULT, json!({"status": "suspended"})),
         ("POST", ERASE, json!({})),
+        (
+            "POST",
+            "/v1/renders",
+            json!({"elements": [{"type": "text", "text": "a", "duration": 1}]}),
+        ),
+        (
+            "POST",
+            "/v1/projects",
+            json!({"name": "a", "render_request": {"elements": [{"type": "text", "text": "a", "duration": 1}]}}),
+        ),
         ("POST", keys, json!({"scope": "read"})),
         ("POST", keys, json!({"expires_at": "2030-01-01T00:00:00Z"})),
     ] {
@@ -285,6 +295,23 @@ async fn below_the_level_only_reads_and_plain_keys_work() {
         );
     }
     assert_eq!(world.coordinator.state().applied.0, 0);
+    assert_eq!(world.store.keys(), [""; 0]);
+    assert_has(
+        &world.get("/readyz").await,
+        503,
+        "at level 14, and needs level 22",
+    );
+    *world.observer.voters.lock().unwrap() = vec![framelane::edge::MemberBody {
+        id: 3,
+        address: "10.0.0.3:7900".to_owned(),
+        reachable: false,
+        lag: None,
+    }];
+    assert_has(
+        &world.get("/readyz").await,
+        503,
+        "remove coordinator 3 at 10.0.0.3:7900",
+    );
     assert_eq!(world.get("/admin/v1/workspaces").await.status, 200);
     assert_eq!(
         world.post(keys, &json!({"scope": "full"})).await.status,

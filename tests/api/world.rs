@@ -453,6 +453,7 @@ pub(crate) struct Sights {
     progress: Mutex<BTreeMap<JobId, ObservedProgress>>,
     changes: broadcast::Sender<JobId>,
     pub(crate) is_leaderless: AtomicBool,
+    pub(crate) voters: Mutex<Vec<framelane::edge::MemberBody>>,
     pub(crate) is_node_gone: AtomicBool,
 }
 
@@ -475,6 +476,7 @@ impl Default for Sights {
             progress: Mutex::default(),
             changes: broadcast::channel(16).0,
             is_leaderless: AtomicBool::new(false),
+            voters: Mutex::default(),
             is_node_gone: AtomicBool::new(false),
         }
     }
@@ -581,7 +583,7 @@ impl Observer for Sights {
             applied_index: 0,
             has_quorum: !is_leaderless,
             failure_tolerance: 0,
-            voters: Vec::new(),
+            voters: self.voters.lock().expect("no holder panics").clone(),
             learners: Vec::new(),
             former_secrets: Vec::new(),
             differing_settings: Vec::new(),

@@ -192,7 +192,7 @@ impl SimulatedNode {
             settling_slots: 0,
             free_transfers: 1,
             draining: false,
-            costs: Some(Vec::new()),
+            costs: Vec::new(),
         }
     }
 

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use cluster::command::{Command, Outcome};
-use cluster::model::{AttemptOutcome, Epoch, JobId, RanTime, Requirement, TaskKind};
+use cluster::model::{AttemptOutcome, Cause, Epoch, JobId, RanTime, Requirement, TaskKind};
 use cluster::state::{Job, TaskPhase};
 
 use super::limits;
 use super::rate::Rate;
 use crate::availability::Availability;
 use crate::config::Timings;
-use crate::ports::{LOST_SOURCES, ProposeError, damaged_inputs};
+use crate::ports::ProposeError;
 use crate::progress::JobProgress;
 
 /// Something that happened to a job.
@@ -154,15 +154,16 @@ impl JobDriver {
         let AttemptOutcome::Failed(failure) = outcome else {
             return None;
         };
-        let kinds = damaged_inputs(failure.path.as_deref()?)?
-            .into_iter()
-            .map(|input| {
-                if input < job.segment_count {
-                    TaskKind::Segment(input)
-                } else {
-                    TaskKind::Audio
-                }
-            });
+        let Cause::Inputs(inputs) = failure.cause()? else {
+            return None;
+        };
+        let kinds = inputs.into_iter().map(|input| {
+            if input < job.segment_count {
+                TaskKind::Segment(input)
+            } else {
+                TaskKind::Audio
+            }
+        });
         let tasks: Vec<TaskKind> = kinds
             .filter(|kind| {
                 let mark = job.tasks.get(kind).and_then(|task| task.mark());
@@ -183,7 +184,7 @@ impl JobDriver {
         let are_missed = prepare.history.last().is_some_and(|(attempt, _, outcome)| {
             attempt.epoch > fetched.epoch
                 && matches!(outcome, AttemptOutcome::Failed(failure)
-                    if failure.path.as_deref() == Some(LOST_SOURCES))
+                    if failure.cause() == Some(Cause::Sources))
         });
         are_missed.then(|| Command::ReopenTasks {
             job: self.id,

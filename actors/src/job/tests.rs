@@ -362,7 +362,7 @@ fn all_damaged_inputs_of_a_join_are_made_anew_at_once() {
     let failure = Failure {
         code: "engine_error".to_owned(),
         message: "inputs of the join are damaged".to_owned(),
-        path: Some(crate::ports::damaged_inputs_path(&[0, 2, 3])),
+        path: Some("inputs[0,2,3]".to_owned()),
         permanent: false,
     };
     let failed = Attempt {
@@ -409,7 +409,7 @@ fn sources_that_are_gone_are_fetched_again() {
         };
         vec![(attempt, LogTime(2), AttemptOutcome::Failed(failure))]
     };
-    let lost = Some(crate::ports::LOST_SOURCES);
+    let lost = Some("sources");
     let cases = [
         ("nothing has failed", 1, None, false),
         ("they are not there", 1, lost, true),

@@ -376,7 +376,7 @@ impl NodeActorState {
         let answer = self.args.leader.poll(Poll {
             node: self.args.info.id,
             incarnation: self.args.info.incarnation,
-            costs: Some(self.costs.collect(&held, self.book.reports())),
+            costs: self.costs.collect(&held, self.book.reports()),
             held,
             reports: self.book.reports().to_vec(),
             handed_back: self.book.handed_back().to_vec(),

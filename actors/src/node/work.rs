@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::model::{Failure, TaskOutput, longest_transfer};
+use cluster::model::{Cause, Failure, TaskOutput, longest_transfer};
 use futures::FutureExt as _;
 use ractor::ActorRef;
 
@@ -197,7 +197,7 @@ async fn stored(
     result.unwrap_or_else(|_| {
         Err(Failure {
             code: "storage_unavailable".to_owned(),
-            path: Some(Failure::STORE.to_owned()),
+            path: Some(Cause::Store.path()),
             ..engine_error("timed out storing an output".to_owned())
         })
     })

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Granted;
-use cluster::model::{Epoch, JobKind, Level, NodeId, TaskKind, TaskRef};
+use cluster::model::{Epoch, JobKind, NodeId, TaskKind, TaskRef};
 use cluster::state::TaskPhase;
 
 use super::core::SchedulerCore;
@@ -95,13 +95,6 @@ impl SchedulerCore {
                 .collect()
         }));
         assign.retain(|run: &Vec<Assignment>| !run.is_empty());
-        for assignment in assign.iter_mut().flatten() {
-            assignment.extension.has_older_nodes = assignment.granted.task.kind
-                == TaskKind::Prepare
-                && self
-                    .takers(state, now)
-                    .any(|(facts, _)| facts.costs.is_none());
-        }
         let (kept, revoked): (Vec<_>, Vec<_>) = node
             .held
             .iter()
@@ -221,7 +214,6 @@ pub(super) fn assignment(state: &State, granted: &Granted) -> Option<Assignment>
         ingest,
         deliver,
         extension: Extension {
-            supports_stages: state.level >= Level::STAGES,
             stage,
             finished: job.stage_outputs(granted.task.kind),
             ..Extension::default()

@@ -17,8 +17,6 @@ use super::locality::Locality;
 
 /// Calls leased to a node per concurrent request, so that the next one is already queued when a response arrives.
 const QUEUE_DEPTH: u32 = 2;
-/// Calls that a node of an older build holds. They do take its transfer capacity.
-const OLDER_NODE_CALLS: u32 = 2;
 
 /// The calls of one workspace to one service.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,11 +75,10 @@ pub(super) fn select(
                 continue;
             }
             let load = |node: &FreeSlots| held.get(&(queue, node.node)).copied().unwrap_or(0);
-            let has_capacity =
-                |node: &FreeSlots| match locality.concurrency(node.node, queue.service) {
-                    Some(concurrency) => load(node) < concurrency.saturating_mul(QUEUE_DEPTH),
-                    None => load(node) < OLDER_NODE_CALLS.min(node.transfers),
-                };
+            let has_capacity = |node: &FreeSlots| {
+                let concurrency = locality.concurrency(node.node, queue.service).unwrap_or(1);
+                load(node) < concurrency.saturating_mul(QUEUE_DEPTH)
+            };
             let failures = Failures::of(job, std::iter::once(kind), LogTime(0), RanTime(0));
             let best = nodes
                 .iter()

@@ -25,8 +25,6 @@ pub(super) struct FreeSlots {
     pub(super) can_render: bool,
     /// It does transfers, if only later.
     pub(super) can_transfer: bool,
-    /// Its build can decode an auxiliary task.
-    pub(super) supports_stages: bool,
     /// It has polled this leader.
     pub(super) has_polled: bool,
     /// Its inventory is still to be expected.
@@ -158,7 +156,6 @@ impl SchedulerCore {
                 },
                 can_render: facts.can_render(now, &self.timings),
                 can_transfer: facts.free_transfers > 0 || is_transferring,
-                supports_stages: facts.costs.is_some(),
                 has_polled: true,
                 is_unannounced: self.is_unannounced(info.id, now),
                 has_failed_download: facts.has_failed_download(now),
@@ -204,7 +201,6 @@ impl SchedulerCore {
                 transfers: 0,
                 can_render: true,
                 can_transfer: true,
-                supports_stages: true,
                 has_polled: false,
                 is_unannounced: self.is_unannounced(info.id, now),
                 has_failed_download: false,

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::{Command, Granted, Release, ReleaseCause, Report, Round, RoundOutcome};
-use cluster::model::{Level, NodeId, RunNumber};
+use cluster::model::{NodeId, RunNumber};
 
 use super::facts::{Lease, NodeFacts, Ticket};
 use super::leases::Leases;
@@ -242,7 +242,7 @@ impl SchedulerCore {
         };
         let mut round = Round {
             reports: self.reports(state, now, jitter, &mut in_flight),
-            releases: self.releases(state.level, now, &mut in_flight),
+            releases: self.releases(now, &mut in_flight),
             grants: Vec::new(),
         };
         for ((node, _), report) in in_flight.reports.iter().zip(&round.reports) {
@@ -344,16 +344,16 @@ impl SchedulerCore {
         Some(round)
     }
 
-    /// The command for the round in flight, with the costs of its reports if the state's level has them.
-    pub(super) fn command(&self, round: Round, level: Level) -> Command {
+    /// The command for the round in flight, with the costs of its reports.
+    pub(super) fn command(&self, round: Round) -> Command {
         let reports = self.in_flight.iter().flat_map(|round| &round.reports);
         let costs: Vec<_> = reports
             .filter_map(|(node, lease)| {
-                let mut costs = self.nodes.get(node)?.costs.iter().flatten().copied();
+                let mut costs = self.nodes.get(node)?.costs.iter().copied();
                 costs.find(|(task, epoch, _)| (*task, *epoch) == *lease)
             })
             .collect();
-        if costs.is_empty() || level < Level::STAGES {
+        if costs.is_empty() {
             return Command::Round(round);
         }
         Command::MeteredRound(round, costs)
@@ -481,7 +481,7 @@ impl SchedulerCore {
         reports
     }
 
-    fn releases(&self, level: Level, now: Instant, in_flight: &mut InFlight) -> Vec<Release> {
+    fn releases(&self, now: Instant, in_flight: &mut InFlight) -> Vec<Release> {
         let mut releases = Vec::new();
         for (&id, node) in &self.nodes {
             for &lease in &node.handed_back {
@@ -507,7 +507,7 @@ impl SchedulerCore {
                 tracing::debug!(job = %lease.0.job, task = ?lease.0.kind, epoch = %lease.1,
                     node = %facts.node, is_lost, "lease released");
                 let cause = if is_lost {
-                    let is_charged = self.is_suspect(facts.node, lease, level);
+                    let is_charged = self.is_suspect(facts.node, lease);
                     ReleaseCause::Expired { is_charged }
                 } else {
                     ReleaseCause::HandedBack

@@ -45,8 +45,8 @@ pub(super) struct NodeFacts {
     pub(super) looked_at: Option<Instant>,
     /// Reports that no committed batch holds yet.
     pub(super) reports: Vec<Report>,
-    /// Their costs. `None`: its build is below level 13.
-    pub(super) costs: Option<Vec<AttemptCost>>,
+    /// Their costs.
+    pub(super) costs: Vec<AttemptCost>,
     /// Leases it gave back that no committed batch has released yet.
     pub(super) handed_back: Vec<Lease>,
     /// Granted runs that the next answer to the node carries.
@@ -73,7 +73,7 @@ impl NodeFacts {
             ticket: None,
             looked_at: None,
             reports: Vec::new(),
-            costs: None,
+            costs: Vec::new(),
             handed_back: Vec::new(),
             to_send: Vec::new(),
             confirmed: Vec::new(),

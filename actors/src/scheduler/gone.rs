@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use cluster::State;
-use cluster::model::{Incarnation, Level, LogTime, NodeId, NodeInfo, NodeState};
+use cluster::model::{Incarnation, LogTime, NodeId, NodeInfo, NodeState};
 
 use super::core::SchedulerCore;
 
@@ -46,9 +46,6 @@ impl SchedulerCore {
         // A poll that still waits is answered first.
         self.nodes
             .retain(|id, facts| facts.ticket.is_some() || state.nodes.contains_key(id));
-        if state.level < Level(6) {
-            return Vec::new();
-        }
         let is_gone = |info: &&NodeInfo| {
             // One that has just registered may not have polled yet.
             let age = Duration::from_millis(log_time.millis_since(info.registered_at));

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use cluster::State;
 use cluster::command::Report;
 use cluster::model::fault::Fault;
-use cluster::model::{AttemptOutcome, Failure, Level, NodeId, Requirement, TaskKind};
+use cluster::model::{AttemptOutcome, Cause, Failure, NodeId, Requirement, TaskKind};
 use cluster::state::{Job, MAX_FAILURES, suspects};
 
 use super::core::SchedulerCore;
@@ -32,7 +32,7 @@ impl SchedulerCore {
             return;
         };
         let asked = Duration::from_millis(report.retry_after_millis);
-        if !asked.is_zero() && state.level >= Level::FAULTS {
+        if !asked.is_zero() {
             Failure::ORIGIN.clone_into(&mut failure.code);
             return;
         }
@@ -45,7 +45,7 @@ impl SchedulerCore {
             && may_depend_on_fingerprint(state, job, kind, failure)
             && self.has_other_fingerprint(state, job, node, now)
         {
-            failure.path = Some(Failure::FINGERPRINT.to_owned());
+            failure.path = Some(Cause::Fingerprint.path());
         }
         let base = match failure.fault(kind) {
             // Not charged, so the number of failures does not slow it down.
@@ -82,10 +82,7 @@ impl SchedulerCore {
     }
 
     /// Whether an expired lease counts against its task. A grant that never reached the node cannot have killed it.
-    pub(super) fn is_suspect(&self, node: NodeId, lease: Lease, level: Level) -> bool {
-        if level < Level::FAULTS {
-            return self.begun_alone(node) == Some(lease);
-        }
+    pub(super) fn is_suspect(&self, node: NodeId, lease: Lease) -> bool {
         // What a node has listed to an earlier leader is unknown.
         let has_polled = self.nodes.contains_key(&node);
         let mut held: Vec<_> = self
@@ -99,21 +96,6 @@ impl SchedulerCore {
             .iter()
             .map(|((task, epoch), facts)| (task.kind, facts.run, *epoch));
         suspects(held).contains(&lease.1)
-    }
-
-    /// Of a node that works on one run alone, the lease that it works on. Below level 19 no other loss counts, because
-    /// nothing would tell the cause from its neighbours.
-    fn begun_alone(&self, node: NodeId) -> Option<Lease> {
-        let mut runs = self.leases.of_node(node).map(|(_, facts)| facts.run);
-        let first = runs.next();
-        if runs.any(|run| Some(run) != first) {
-            return None;
-        }
-        let begun = self
-            .leases
-            .of_node(node)
-            .filter(|(_, facts)| facts.units > 0);
-        begun.last().map(|(lease, _)| lease)
     }
 }
 
@@ -130,8 +112,7 @@ fn may_depend_on_fingerprint(state: &State, job: &Job, kind: TaskKind, failure: 
         _ => None,
     });
     let setbacks = state.setbacks(job.id);
-    state.level >= Level::FAULTS
-        && job.plan.is_some()
+    job.plan.is_some()
         && job.is_bound(kind)
         && !failure.permanent
         && is_of_node(failure, kind)

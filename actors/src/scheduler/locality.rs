@@ -78,14 +78,12 @@ impl<'a> Locality<'a> {
             return !matches!(kind, TaskKind::Prepare | TaskKind::Segment(_))
                 || self.meets_pin(job, node.node);
         };
-        let is_understood = node.supports_stages || !matches!(kind, TaskKind::Auxiliary(_));
         let requirement = stage.requirement.as_ref();
-        is_understood
-            && requirement.is_none_or(|requirement| {
-                self.inventories
-                    .of(node.node)
-                    .serves(requirement, &job.workspace)
-            })
+        requirement.is_none_or(|requirement| {
+            self.inventories
+                .of(node.node)
+                .serves(requirement, &job.workspace)
+        })
     }
 
     /// The test whether a node, busy or not, can do a task of a job with this `fingerprint`.

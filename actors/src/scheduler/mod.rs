@@ -197,7 +197,7 @@ impl SchedulerState {
                 .round(&applied, now, times, &mut rand::random::<f64>)
             {
                 self.rounds += 1;
-                let command = self.core.command(round, applied.level);
+                let command = self.core.command(round);
                 let proposal = self.args.coordinator.propose(command);
                 let (limit, myself) = (self.args.timings.propose, myself.clone());
                 self.tasks.spawn(async move {

@@ -19,11 +19,10 @@ use std::time::{Duration, Instant};
 
 use cluster::State;
 use cluster::command::Report;
-use cluster::model::{AttemptOutcome, Fingerprint, JobId, LogTime, NodeId, NodeState};
+use cluster::model::{AttemptOutcome, Cause, Fingerprint, JobId, LogTime, NodeId, NodeState};
 
 use super::core::SchedulerCore;
 use super::failures::is_of_node;
-use crate::ports::LOST_DEVICE;
 
 /// Jobs whose tasks a node must have failed, while others did them, to be quarantined.
 const JOBS: usize = 3;
@@ -106,8 +105,7 @@ impl Evidence {
             if failure.is_of_memory() {
                 return;
             }
-            // Older nodes report a lost device only in the message.
-            if failure.is_of_device() || failure.message.starts_with(LOST_DEVICE) {
+            if failure.cause() == Some(Cause::Device) {
                 self.nodes.entry(node).or_default().lost_device = Some(now);
             } else if failure.is_of_store() || failure.is_for_want_of_space() {
                 let failed = self.nodes.entry(node).or_default();

@@ -147,7 +147,7 @@ fn poll(id: u64, free_slots: u32, held: &[(u32, Epoch, u64)]) -> Poll {
         settling_slots: 0,
         free_transfers: 0,
         draining: false,
-        costs: Some(Vec::new()),
+        costs: Vec::new(),
     }
 }
 

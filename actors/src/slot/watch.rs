@@ -4,9 +4,8 @@
 
 use std::time::{Duration, Instant};
 
-use cluster::model::Failure;
+use cluster::model::{Cause, Failure};
 
-use crate::ports::damaged_inputs;
 use crate::protocol::FromWorker;
 
 /// Time between two pieces of progress that are passed on.
@@ -164,9 +163,8 @@ fn believable(failure: Failure) -> Failure {
             .code
             .bytes()
             .all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-    let path = failure
-        .path
-        .filter(|path| path != Failure::STORE && damaged_inputs(path).is_none());
+    let is_out_of_reach = matches!(failure.cause(), Some(Cause::Store | Cause::Inputs(_)));
+    let path = failure.path.filter(|_| !is_out_of_reach);
     Failure {
         code: if is_code {
             failure.code

@@ -14,8 +14,6 @@ mod stamped;
 mod webhooks;
 mod workspace_erasure;
 
-use std::ops::RangeInclusive;
-
 use serde::{Deserialize, Serialize};
 
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
@@ -368,42 +366,58 @@ impl Command {
         )
     }
 
-    /// The levels at which `apply` takes this command; at others it is rejected.
-    pub fn levels(&self) -> RangeInclusive<Level> {
+    /// Whether `apply` takes this command at `level`.
+    pub fn exists_at(&self, level: Level) -> bool {
+        // An expired lease in a batch counts against its task, whatever the cause.
+        let is_retired = matches!(self, Self::Batch(_)) && level >= Level::RUNNING_TIME;
+        level >= self.first_level() && !is_retired
+    }
+
+    /// The level from which an edge may propose this command. Below [`Level::SERVING`], only keys can change.
+    pub fn required_level(&self) -> Level {
         match self {
-            // An expired lease in it counts against its task, whatever the cause.
-            Self::Batch(_) => Level(0)..=Level(0),
+            Self::CreateKey(_)
+            | Self::CreateRestrictedKey { .. }
+            | Self::CreateWorkspaceKey { .. }
+            | Self::RevokeKey { .. } => self.first_level(),
+            _ => self.first_level().max(Level::SERVING),
+        }
+    }
+
+    /// The first level at which `apply` takes this command.
+    pub fn first_level(&self) -> Level {
+        match self {
             Self::Round(_) | Self::Register(_) | Self::Retain(_) | Self::AdmitRender(_) => {
-                Level(1)..=Level::NEWEST
+                Level::RUNNING_TIME
             }
-            Self::ForgetDeliveries(_) => Level(2)..=Level::NEWEST,
-            Self::Reseal(_) => Level(5)..=Level::NEWEST,
-            Self::ForgetNodes(_) => Level(6)..=Level::NEWEST,
+            Self::ForgetDeliveries(_) => Level::DELIVERY_LIMIT,
+            Self::Reseal(_) => Level::RESEALING,
+            Self::ForgetNodes(_) => Level::DEREGISTRATION,
             Self::PurgeRender { .. } | Self::DeleteAsset { .. } | Self::FinishDeletions(_) => {
-                Level(8)..=Level::NEWEST
+                Level::PURGES
             }
             Self::CreateWorkspaceKey { .. } | Self::RotateWorkspaceSecret { .. } => {
-                Level(9)..=Level::NEWEST
+                Level::WORKSPACE_KEYS
             }
             Self::PutProject(_)
             | Self::DeleteProject { .. }
             | Self::CreateBatch(_)
             | Self::AdmitFrom(..)
             | Self::StopBatch { .. }
-            | Self::PurgeBatch { .. } => Level(10)..=Level::NEWEST,
-            Self::AdmitTask(..) | Self::MeteredRound(..) => Level::STAGES..=Level::NEWEST,
-            Self::EraseRow { .. } | Self::RetryBatch { .. } => Level::ERASURE..=Level::NEWEST,
-            Self::AdmitTranscription(_) => Level(11)..=Level::NEWEST,
+            | Self::PurgeBatch { .. } => Level::PROJECTS,
+            Self::AdmitTask(..) | Self::MeteredRound(..) => Level::STAGES,
+            Self::EraseRow { .. } | Self::RetryBatch { .. } => Level::ERASURE,
+            Self::AdmitTranscription(_) => Level::TRANSCRIPTION,
             Self::CreateRestrictedKey { .. }
             | Self::RecordKeyUse(_)
             | Self::UpdateWorkspace { .. }
             | Self::ContinueErasure { .. }
-            | Self::EraseWorkspace { .. } => Level::WORKSPACES..=Level::NEWEST,
-            Self::Redeliver { .. } => Level::REDELIVERY..=Level::NEWEST,
+            | Self::EraseWorkspace { .. } => Level::WORKSPACES,
+            Self::Redeliver { .. } => Level::REDELIVERY,
             Self::CreateEndpoint(endpoint)
                 if endpoint.events.contains(&EventKind::RenderDeliveryFailed) =>
             {
-                Level::REDELIVERY..=Level::NEWEST
+                Level::REDELIVERY
             }
             Self::CreateEndpoint(endpoint)
                 if endpoint
@@ -411,7 +425,7 @@ impl Command {
                     .iter()
                     .any(|kind| EventKind::OF_TASKS.contains(kind)) =>
             {
-                Level(11)..=Level::NEWEST
+                Level::TRANSCRIPTION
             }
             Self::CreateEndpoint(endpoint)
                 if endpoint
@@ -419,9 +433,9 @@ impl Command {
                     .iter()
                     .any(|kind| EventKind::OF_BATCHES.contains(kind)) =>
             {
-                Level(10)..=Level::NEWEST
+                Level::PROJECTS
             }
-            _ => Level(0)..=Level::NEWEST,
+            _ => Level::FIRST,
         }
     }
 }

@@ -6,7 +6,7 @@ use super::Command;
 use crate::codec::{self, CodecError};
 use crate::model::{LogTime, RanTime};
 
-/// Encoding version without `ran`: all that builds before level 1 can read.
+/// Encoding version without `ran`, which is only read.
 const WITHOUT_RAN: u8 = 1;
 
 /// Encoding version with `ran`.
@@ -25,14 +25,14 @@ pub struct Stamped {
 }
 
 /// The shape of version 1.
-#[derive(Serialize, Deserialize)]
-pub(crate) struct WithoutRan<C> {
+#[derive(Deserialize)]
+pub(crate) struct WithoutRan {
     at: LogTime,
-    command: C,
+    command: Command,
 }
 
-impl From<WithoutRan<Command>> for Stamped {
-    fn from(old: WithoutRan<Command>) -> Self {
+impl From<WithoutRan> for Stamped {
+    fn from(old: WithoutRan) -> Self {
         Self {
             at: old.at,
             ran: None,
@@ -42,23 +42,12 @@ impl From<WithoutRan<Command>> for Stamped {
 }
 
 impl Stamped {
-    /// The shape that builds before level 1 read, if nothing is lost by it.
-    pub(crate) fn without_ran(&self) -> Option<WithoutRan<&Command>> {
-        self.ran.is_none().then_some(WithoutRan {
-            at: self.at,
-            command: &self.command,
-        })
-    }
-
-    /// Its bytes, in the oldest version that holds all of it.
+    /// Its bytes.
     ///
     /// # Errors
     /// When it is too large.
     pub fn encode(&self) -> Result<Vec<u8>, CodecError> {
-        match self.without_ran() {
-            Some(old) => codec::encode_version(&old, WITHOUT_RAN),
-            None => codec::encode_version(self, WITH_RAN),
-        }
+        codec::encode_version(self, WITH_RAN)
     }
 
     /// Reads what any build up to this one encoded.
@@ -67,9 +56,7 @@ impl Stamped {
     /// When the bytes are something else.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         match codec::version_of(bytes)? {
-            WITHOUT_RAN => {
-                codec::decode_version::<WithoutRan<Command>>(bytes, WITHOUT_RAN).map(Self::from)
-            }
+            WITHOUT_RAN => codec::decode_version::<WithoutRan>(bytes, WITHOUT_RAN).map(Self::from),
             _ => codec::decode_version(bytes, WITH_RAN),
         }
     }

@@ -220,7 +220,7 @@ impl Clocks {
             log: LogClock::new(state.now, boot),
             ran: None,
         });
-        if state.level > Level(0) && current.ran.is_none() {
+        if state.level >= Level::RUNNING_TIME && current.ran.is_none() {
             current.ran = Some((state.ran, boot));
         }
         let stamps = (

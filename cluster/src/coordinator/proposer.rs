@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use super::clock::Clocks;
 use super::{Leadership, MachineClock, ProposeError};
 use crate::command::{Command, Outcome, Stamped};
-use crate::model::{LogIndex, LogTime, RanTime};
+use crate::model::{Level, LogIndex, LogTime, RanTime};
 use crate::raft::Member;
 
 /// Proposes commands while this process leads. `upkeep` keeps it up to date.
@@ -18,6 +18,8 @@ pub(crate) struct Proposer {
     pub(super) member: Arc<Member>,
     pub(super) clocks: Clocks,
     leadership: watch::Sender<Leadership>,
+    /// The same, but only from [`Level::SERVING`] on.
+    work: watch::Sender<Leadership>,
 }
 
 impl Proposer {
@@ -26,6 +28,7 @@ impl Proposer {
             member,
             clocks: Clocks::new(clock),
             leadership: watch::Sender::new(Leadership::Other),
+            work: watch::Sender::new(Leadership::Other),
         }
     }
 
@@ -34,9 +37,24 @@ impl Proposer {
         self.leadership.subscribe()
     }
 
+    /// Receives whether this process is to do the leader's work, whenever that changes.
+    pub(super) fn work(&self) -> watch::Receiver<Leadership> {
+        self.work.subscribe()
+    }
+
     pub(super) fn publish(&self, now: Leadership) {
-        self.leadership
-            .send_if_modified(|known| std::mem::replace(known, now) != now);
+        let work = if self.is_serving() {
+            now
+        } else {
+            Leadership::Other
+        };
+        for (sender, value) in [(&self.leadership, now), (&self.work, work)] {
+            sender.send_if_modified(|known| std::mem::replace(known, value) != value);
+        }
+    }
+
+    pub(super) fn is_serving(&self) -> bool {
+        self.member.state().level >= Level::SERVING
     }
 
     /// Whether this process leads.

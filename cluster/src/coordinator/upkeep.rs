@@ -13,6 +13,8 @@ use crate::model::{Level, LogTime};
 
 /// Between two looks at the voters' clocks.
 const PERIOD: Duration = Duration::from_secs(10);
+/// The same while all work waits for the level.
+const WAITING_PERIOD: Duration = Duration::from_secs(1);
 
 /// Looks after the state, and publishes whether this process leads, until the member ends.
 pub(crate) async fn run(proposer: Arc<Proposer>) {
@@ -46,7 +48,12 @@ async fn lead(proposer: &Proposer, term: u64) {
     }
     loop {
         look(proposer, term).await;
-        tokio::time::sleep(PERIOD).await;
+        let period = if proposer.is_serving() {
+            PERIOD
+        } else {
+            WAITING_PERIOD
+        };
+        tokio::time::sleep(period).await;
     }
 }
 
@@ -80,6 +87,9 @@ pub(super) async fn look(proposer: &Proposer, term: u64) {
             Err(error) => tracing::warn!(%error, "failed to raise the feature level"),
         }
     }
+    // Also after a raise whose outcome was unknown.
+    let leadership = *proposer.leadership().borrow();
+    proposer.publish(leadership);
 }
 
 /// Asks the voters until `is_enough` of what they say, and sets log time by their wall clocks.

@@ -37,8 +37,8 @@ const RETRY: Duration = Duration::from_secs(5);
 /// A snapshot stays for at least this, however little is left of what it holds.
 const KEPT_AT_LEAST: Duration = Duration::from_secs(300);
 
-/// Takes a snapshot when the log has grown enough since the last one, or most of what that one holds is gone, and purges
-/// the log. On a full disk it purges every entry that the snapshot covers, so that new entries reuse their space.
+/// Takes a snapshot when the log has grown enough since the last one, the level has risen, or most of what that one holds
+/// is gone, and purges the log. On a full disk it purges every entry that the snapshot covers, so that new entries reuse their space.
 pub(super) async fn run(
     raft: Raft,
     states: watch::Receiver<Arc<State>>,
@@ -59,6 +59,7 @@ pub(super) async fn run(
             new_bytes: volume.bytes(),
             records,
             snapshot_bytes: snapshot.bytes,
+            has_new_level: states.borrow().level > snapshot.level,
             is_disk_full: reserve.as_ref().is_some_and(|reserve| reserve.is_full()),
             waits_for_members: last.at.is_some_and(|at| at.elapsed() < join_time),
         };
@@ -92,6 +93,8 @@ struct Log {
     new_bytes: u64,
     records: u64,
     snapshot_bytes: u64,
+    /// The level has risen since the last snapshot, so each start would replay entries by earlier rules.
+    has_new_level: bool,
     is_disk_full: bool,
     /// A member may still be receiving the previous snapshot, and needs the entries after it.
     waits_for_members: bool,
@@ -105,7 +108,7 @@ impl Log {
             entries = entries.max(self.records / RECORDS_PER_ENTRY);
             bytes = bytes.max(self.snapshot_bytes / SNAPSHOT_BYTES_PER_LOG_BYTE);
         }
-        self.new_entries >= entries || self.new_bytes >= bytes
+        self.has_new_level || self.new_entries >= entries || self.new_bytes >= bytes
     }
 
     /// The index of the last entry to purge now.

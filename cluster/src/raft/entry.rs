@@ -1,61 +1,48 @@
-//! Rows of the log as bytes: an entry in the oldest version that holds all of it, so that a
-//! build of an earlier level reads everything that its level has.
+//! Rows of the log as bytes.
 
 use openraft::BasicNode;
 use openraft::{Entry, EntryPayload, Membership};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::{RaftLogId, TypeConfig};
 use crate::codec::{self, CodecError};
-use crate::command::{Command, WithoutRan};
+use crate::command::WithoutRan;
 
-/// Encoding version of builds before level 1: commands carry log time only.
+/// Encoding version of commands that carry only log time. It is only read.
 const WITHOUT_RAN: u8 = 1;
 
 /// Encoding version of entries whose command carries running time.
 const WITH_RAN: u8 = 2;
 
 /// The shape of version 1; fields and variants in openraft's order.
-#[derive(Serialize, Deserialize)]
-struct OldEntry<D> {
+#[derive(Deserialize)]
+struct OldEntry {
     log_id: RaftLogId,
-    payload: OldPayload<D>,
+    payload: OldPayload,
 }
 
-#[derive(Serialize, Deserialize)]
-enum OldPayload<D> {
+#[derive(Deserialize)]
+enum OldPayload {
     Blank,
-    Normal(D),
+    Normal(Box<WithoutRan>),
     Membership(Membership<u64, BasicNode>),
 }
 
 /// The bytes of a row.
 pub(super) fn encode(entry: &Entry<TypeConfig>) -> Result<Vec<u8>, CodecError> {
-    let payload = match &entry.payload {
-        EntryPayload::Blank => OldPayload::Blank,
-        EntryPayload::Membership(membership) => OldPayload::Membership(membership.clone()),
-        EntryPayload::Normal(stamped) => match stamped.without_ran() {
-            Some(old) => OldPayload::Normal(old),
-            None => return codec::encode_version(entry, WITH_RAN),
-        },
-    };
-    let old = OldEntry {
-        log_id: entry.log_id,
-        payload,
-    };
-    codec::encode_version(&old, WITHOUT_RAN)
+    codec::encode_version(entry, WITH_RAN)
 }
 
 /// Reads a row that any build up to this one wrote.
 pub(super) fn decode(bytes: &[u8]) -> Result<Entry<TypeConfig>, CodecError> {
     match codec::version_of(bytes)? {
         WITHOUT_RAN => {
-            let old: OldEntry<WithoutRan<Command>> = codec::decode_version(bytes, WITHOUT_RAN)?;
+            let old: OldEntry = codec::decode_version(bytes, WITHOUT_RAN)?;
             Ok(Entry {
                 log_id: old.log_id,
                 payload: match old.payload {
                     OldPayload::Blank => EntryPayload::Blank,
-                    OldPayload::Normal(stamped) => EntryPayload::Normal(stamped.into()),
+                    OldPayload::Normal(stamped) => EntryPayload::Normal((*stamped).into()),
                     OldPayload::Membership(membership) => EntryPayload::Membership(membership),
                 },
             })
@@ -71,7 +58,7 @@ mod tests {
     use openraft::CommittedLeaderId;
 
     use super::*;
-    use crate::command::Stamped;
+    use crate::command::{Command, Stamped};
     use crate::model::{LogTime, RanTime};
 
     fn entry(payload: EntryPayload<TypeConfig>) -> Entry<TypeConfig> {
@@ -99,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_of_level_0_are_written_as_they_always_were() {
+    fn rows_of_level_0_are_read() {
         // What the builds before levels wrote of these entries.
         let kept = [
             "f10103010700",
@@ -107,16 +94,15 @@ mod tests {
             "f10103010701fd0068e5cf8b0100000f",
         ];
         for (entry, kept) in entries(None).iter().zip(kept) {
-            let bytes = encode(entry).unwrap();
-            let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-            assert_eq!(hex, kept);
+            let byte = |at| u8::from_str_radix(&kept[at..at + 2], 16).unwrap();
+            let bytes: Vec<u8> = (0..kept.len()).step_by(2).map(byte).collect();
             assert_eq!(decode(&bytes).unwrap(), *entry);
         }
     }
 
     #[test]
-    fn a_row_with_running_time_reads_back() {
-        for entry in entries(Some(RanTime(5))) {
+    fn a_row_reads_back() {
+        for entry in entries(None).into_iter().chain(entries(Some(RanTime(5)))) {
             assert_eq!(decode(&encode(&entry).unwrap()).unwrap(), entry);
         }
     }

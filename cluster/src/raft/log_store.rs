@@ -65,7 +65,7 @@ impl LogStore {
         let mut store = Self::prepare(database, reserve)
             .map_err(|error| StoreError::Database(error.to_string()))?;
         // Before any row is decoded: this build may not know what is in it.
-        store.level = store.get(LEVEL)?.map_or(Ok(Level(0)), Level::known)?;
+        store.level = store.get(LEVEL)?.map_or(Ok(Level::FIRST), Level::known)?;
         store.committed = store.get(COMMITTED)?;
         Ok(store)
     }
@@ -85,7 +85,7 @@ impl LogStore {
             database,
             writer,
             committed: None,
-            level: Level(0),
+            level: Level::FIRST,
             volume: LogVolume::default(),
         })
     }

@@ -46,9 +46,6 @@ const FIRST_LEADERSHIP: Duration = Duration::from_secs(10);
 /// The member's tasks let go of its log within this after a stop.
 const RELEASE: Duration = Duration::from_secs(5);
 
-/// The newest level of the first build with replicas.
-const FIRST_WITH_REPLICAS: Level = Level(3);
-
 /// What a member is started with.
 #[derive(Debug)]
 pub(crate) struct MemberOptions {
@@ -304,10 +301,8 @@ impl Member {
     pub(crate) fn supported_level(&self) -> Level {
         let level = self.state.borrow().level;
         match &self.recent {
-            // No build that has replicas knows an earlier one.
-            Some(recent) if level >= FIRST_WITH_REPLICAS => {
-                recent.supported_level().unwrap_or(level)
-            }
+            // A lower level is that of a new cluster, or of one that was stopped for its upgrade.
+            Some(recent) if level >= Level::SERVING => recent.supported_level().unwrap_or(level),
             _ => Level::NEWEST,
         }
     }

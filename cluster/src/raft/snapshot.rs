@@ -20,7 +20,7 @@ use super::snapshot_file::{Recorded, SnapshotFile, Temporary, digest, read_state
 use super::writer::{SNAPSHOT, Write, Writer};
 use super::{RaftLogId, RaftSnapshotMeta, StoreError};
 use crate::codec;
-use crate::model::Digest;
+use crate::model::{Digest, Level};
 use crate::state::State;
 
 /// How the name of a complete file ends.
@@ -35,6 +35,8 @@ pub(super) struct Covered {
     pub(super) upto: Option<RaftLogId>,
     /// The size of that snapshot.
     pub(super) bytes: u64,
+    /// The level of its state.
+    pub(super) level: Level,
     /// A snapshot that was received waits for space on the disk.
     pub(super) waits_for_space: bool,
     /// The size of the last snapshot that was received, which may not be installed yet.
@@ -137,6 +139,9 @@ impl Snapshots {
                 Some(record) => file_size(&directory.join(&record.file))?,
                 None => 0,
             },
+            level: stored
+                .as_ref()
+                .map_or(Level::FIRST, |stored| stored.state.level),
             waits_for_space: false,
             received_bytes: 0,
         };
@@ -163,6 +168,7 @@ impl Snapshots {
         state: State,
     ) -> Result<(), StoreError> {
         let directory = self.directory.clone();
+        let level = state.level;
         let (built, sha256) = self
             .disk
             .run(Step::Build, move || {
@@ -173,7 +179,7 @@ impl Snapshots {
                 })
             })
             .await?;
-        self.keep(&meta, &Arc::new(built), sha256).await
+        self.keep(&meta, &Arc::new(built), sha256, level).await
     }
 
     /// A file to receive a snapshot into. Waits while the disk has no space for one.
@@ -208,7 +214,7 @@ impl Snapshots {
             })
         });
         let (state, sha256) = read.await?;
-        self.with_space(|| self.keep(&meta, &received, sha256))
+        self.with_space(|| self.keep(&meta, &received, sha256, state.level))
             .await?;
         Ok(state)
     }
@@ -256,6 +262,7 @@ impl Snapshots {
         meta: &RaftSnapshotMeta,
         complete: &Arc<Temporary>,
         sha256: Digest,
+        level: Level,
     ) -> Result<(), StoreError> {
         let _saving = self.saving.lock().await;
         let is_newer = self
@@ -290,6 +297,7 @@ impl Snapshots {
         self.covered.send_modify(|covered| {
             covered.upto = upto;
             covered.bytes = bytes;
+            covered.level = level;
         });
         let directory = self.directory.clone();
         self.disk

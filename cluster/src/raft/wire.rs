@@ -1,5 +1,4 @@
-//! Raft's requests as they travel between members. Entries travel as the rows of the log that they
-//! become, so that a member of an earlier build reads all that its level has.
+//! Raft's requests as they travel between members. Entries travel as the rows of the log that they become.
 
 use openraft::error::{Fatal, InstallSnapshotError, RaftError};
 use openraft::raft::{

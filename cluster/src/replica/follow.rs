@@ -115,7 +115,7 @@ async fn read_frames(
 ) -> Result<std::convert::Infallible, Ended> {
     loop {
         let kind = if state.is_none() {
-            // An earlier release sends nothing until it has measured its state.
+            // The first frame is the whole state, so being behind is no reason to give up.
             timed(MEASURING, feed.read_u8()).await?
         } else {
             tokio::select! {

@@ -51,7 +51,7 @@ pub(super) fn accept(
             task.phase = TaskPhase::Done(None);
             plan::adopt(job, object, facts, node);
             job.findings = Some(findings);
-            if editor.level > Level(7) {
+            if editor.level >= Level::PLAN_FINGERPRINT {
                 // Its text layout and warnings hold for that node's fonts only.
                 job.fingerprint = job.fingerprint.or_else(|| fingerprint_of(node));
             }

@@ -87,7 +87,7 @@ impl State {
 
     /// Gives a purged output its default name, because `output_filename` often names a person.
     pub(super) fn remove_filename(&mut self, id: JobId) {
-        if self.level >= Level(12)
+        if self.level >= Level::PURGED_NAMES
             && let Some((job, _)) = self.open_job(id)
             && job.is_render()
             && let Some(artifact) = &mut job.artifact

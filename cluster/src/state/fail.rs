@@ -9,8 +9,8 @@ use super::{Job, State, losses, plan};
 use crate::command::{Outcome, Rejection};
 use crate::model::fault::{Fault, MAX_ORIGIN_WAIT};
 use crate::model::{
-    Attempt, AttemptOutcome, Epoch, Failure, JobError, JobId, Level, NodeId, NodeInfo, RanTime,
-    TaskKind,
+    Attempt, AttemptOutcome, Cause, Epoch, Failure, JobError, JobId, Level, NodeId, NodeInfo,
+    RanTime, TaskKind,
 };
 
 /// Reported failures of one task that end its job.
@@ -54,8 +54,8 @@ pub(super) fn count_failure(
     let level = editor.level;
     let fault = failure.fault(kind);
     let wait = match fault {
-        Fault::Space if level > Level(0) => Some(Wait::Space),
-        Fault::Store if level > Level(3) => Some(Wait::Store),
+        Fault::Space if level >= Level::SPACE_WAITS => Some(Wait::Space),
+        Fault::Store if level >= Level::STORE_WAITS => Some(Wait::Store),
         _ if level < Level::FAULTS => None,
         Fault::Origin if waits_for_origin(job, editor, &attempt, retry_at) => Some(Wait::Origin),
         Fault::Origin => {
@@ -83,7 +83,8 @@ pub(super) fn count_failure(
     if let Some(setbacks) = editor.existing_setbacks(job.id) {
         setbacks.end_wait(kind);
     }
-    let is_restart = failure.asks_for_restart() && level >= Level::STAGES;
+    let is_restart =
+        matches!(failure.cause(), Some(Cause::Shortcut | Cause::Stages)) && level >= Level::STAGES;
     if is_restart && job.restart(kind, &failure, editor.now) {
         // The task that waited may be gone with its stage.
         if let Some(setbacks) = editor.existing_setbacks(job.id) {
@@ -91,7 +92,7 @@ pub(super) fn count_failure(
         }
         return;
     }
-    if failure.is_of_plan() && level > Level(4) {
+    if failure.cause() == Some(Cause::Plan) && level >= Level::UNREADABLE_PLANS {
         let reader = nodes.get(&attempt.node).map(|node| node.fingerprint);
         losses::withdraw(job, editor);
         if plan::abandon(job, level, reader, retry_at) {
@@ -105,7 +106,7 @@ pub(super) fn count_failure(
     task.failures += 1;
     if failure.permanent || task.failures >= MAX_FAILURES {
         let names_no_element = is_restart
-            || failure.is_for_want_of_space() && level > Level(0)
+            || failure.is_for_want_of_space() && level >= Level::SPACE_WAITS
             || fault == Fault::Fingerprint && level >= Level::FAULTS;
         let error = JobError {
             code: failure.code,

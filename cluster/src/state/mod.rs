@@ -37,7 +37,6 @@ mod retention;
 mod round;
 mod setbacks;
 mod side_effects;
-mod speech;
 mod stages;
 mod standalone;
 mod stored_bytes;
@@ -210,12 +209,12 @@ impl State {
         self.advance(index);
         self.now = self.now.max(stamped.at);
         self.journal.expire(self.now);
-        self.ran = match (self.level, stamped.ran) {
-            (Level(0), _) => RanTime(self.now.0),
-            (_, Some(ran)) => self.ran.max(ran),
-            (_, None) => self.ran,
+        self.ran = if self.level < Level::RUNNING_TIME {
+            RanTime(self.now.0)
+        } else {
+            self.ran.max(stamped.ran.unwrap_or_default())
         };
-        if !stamped.command.levels().contains(&self.level) {
+        if !stamped.command.exists_at(self.level) {
             return Outcome::Rejected(Rejection::WrongLevel);
         }
         if self.adds_to_closed_workspace(&stamped.command) {

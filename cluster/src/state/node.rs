@@ -41,7 +41,7 @@ impl State {
         match self.nodes.get_mut(&node) {
             // An operator's drain counts more than what the leader found out meanwhile.
             Some(info)
-                if self.level > Level(4)
+                if self.level >= Level::DRAIN_FIRST
                     && state == NodeState::Quarantined
                     && info.state == NodeState::Draining =>
             {
@@ -111,7 +111,7 @@ impl State {
                 .partition(is_former);
             task.live = kept;
             let former: Vec<Attempt> = former;
-            let is_blamed = editor.level == Level(0)
+            let is_blamed = editor.level < Level::FREE_RESTARTS
                 && match kind {
                     TaskKind::Segment(_) => blamed.replace(id) != Some(id),
                     _ => true,

@@ -17,7 +17,7 @@ const MAX_SEGMENTS: usize = 65_536;
 /// sound alone has none.
 pub(super) fn is_whole(facts: &PlanFacts, level: Level) -> bool {
     if facts.segments.is_empty() {
-        return facts.has_audio && facts.frames > 0 && level > Level(6);
+        return facts.has_audio && facts.frames > 0 && level >= Level::AUDIO_PLANS;
     }
     if facts.segments.len() > MAX_SEGMENTS {
         return false;
@@ -51,7 +51,7 @@ pub(super) fn abandon(
     prepare.not_before = prepare.not_before.max(retry_at);
     let bound = job.fingerprint.or(reader);
     withdraw(job, level);
-    if level > Level(5) {
+    if level >= Level::FRESH_PLANS {
         job.fingerprint = bound;
     }
     true
@@ -89,7 +89,7 @@ fn withdraw(job: &mut Job, level: Level) {
         })
         .collect();
     job.plan = None;
-    if level < Level(6) {
+    if level < Level::FRESH_PLANS {
         job.generation = Generation(0);
     }
     job.fingerprint = None;

@@ -43,7 +43,7 @@ impl State {
             else {
                 continue;
             };
-            if editor.level > Level(0) {
+            if editor.level >= Level::REOPEN_LIMIT {
                 task.reopens += 1;
                 if task.reopens > MAX_REOPENS {
                     editor.fail(job, lost_too_often(job, kind));
@@ -62,7 +62,7 @@ impl State {
             if let Some(join) = task_mut(&mut job.tasks, TaskKind::Join) {
                 join.drop_attempts(editor.now);
                 join.phase = TaskPhase::Blocked;
-                if editor.level > Level(0) {
+                if editor.level >= Level::REOPEN_LIMIT {
                     // It failed for its inputs' sake.
                     join.failures = 0;
                 }
@@ -92,7 +92,7 @@ fn fetch_again(job: &mut Job, editor: &JobEditor<'_>) -> bool {
     if let Some(prepare) = task_mut(&mut job.tasks, TaskKind::Prepare) {
         prepare.drop_attempts(editor.now);
         prepare.phase = TaskPhase::Blocked;
-        if editor.level > Level(2) {
+        if editor.level >= Level::REFETCH {
             // It failed for want of them.
             has_failed = std::mem::take(&mut prepare.failures) > 0;
         }

@@ -30,7 +30,7 @@ impl State {
             Ok(output) => is_fitting(output, job, kind, editor.level),
             Err(_) => true,
         };
-        if !fits && editor.level == Level(0) {
+        if !fits && editor.level < Level::MISFITS {
             return Err(Rejection::MisfitReport);
         }
         if let Some(attempt) = job
@@ -92,7 +92,7 @@ fn is_cached(output: &TaskOutput) -> bool {
 fn is_fitting(output: &TaskOutput, job: &Job, kind: TaskKind, level: Level) -> bool {
     match (output, kind) {
         (TaskOutput::SpeechNeeded { chunks, .. }, TaskKind::Prepare) => {
-            level > Level(10) && (1..=super::stages::MAX_STAGE_TASKS).contains(chunks)
+            level >= Level::TRANSCRIPTION && (1..=super::stages::MAX_STAGE_TASKS).contains(chunks)
         }
         (TaskOutput::Deferred(stages), _) => {
             level >= Level::STAGES && job.may_defer(kind, stages, level)
@@ -105,9 +105,9 @@ fn is_fitting(output: &TaskOutput, job: &Job, kind: TaskKind, level: Level) -> b
         }
         (TaskOutput::Plan { facts, .. }, TaskKind::Prepare) => super::plan::is_whole(facts, level),
         (TaskOutput::Planned { facts, .. }, TaskKind::Prepare) => {
-            level > Level(0) && super::plan::is_whole(facts, level)
+            level >= Level::FINDINGS && super::plan::is_whole(facts, level)
         }
-        (TaskOutput::Published { .. }, TaskKind::Join) => level > Level(0),
+        (TaskOutput::Published { .. }, TaskKind::Join) => level >= Level::FINDINGS,
         (TaskOutput::Segment { .. }, TaskKind::Segment(_))
         | (TaskOutput::Audio { .. }, TaskKind::Audio)
         | (TaskOutput::Artifact(_), TaskKind::Join)

@@ -4,11 +4,8 @@
 use super::State;
 use super::job::task_mut;
 use super::usage::CPU_MILLIS;
-use crate::command::{
-    AttemptCost, Batch, BatchOutcome, Grant, Outcome, Release, ReleaseCause, Report, Round,
-    RoundOutcome,
-};
-use crate::model::{Level, RanTime};
+use crate::command::{AttemptCost, Outcome, Round, RoundOutcome};
+use crate::model::Level;
 
 impl State {
     pub(super) fn round(&mut self, round: Round) -> Outcome {
@@ -43,51 +40,5 @@ impl State {
                 }
             }
         }
-    }
-
-    /// A round of level 0. There running time follows log time, so its moments are the same.
-    pub(super) fn batch(&mut self, batch: Batch) -> Outcome {
-        let reports = batch
-            .reports
-            .into_iter()
-            .map(|report| {
-                let retry_at = RanTime(report.retry_at.0);
-                let report = Report {
-                    task: report.task,
-                    epoch: report.epoch,
-                    generation: report.generation,
-                    result: report.result,
-                    retry_after_millis: 0,
-                };
-                self.report(report, retry_at)
-            })
-            .collect();
-        for release in batch.releases {
-            let cause = if release.lost {
-                ReleaseCause::Expired { is_charged: true }
-            } else {
-                ReleaseCause::HandedBack
-            };
-            self.release(&Release {
-                task: release.task,
-                epoch: release.epoch,
-                cause,
-            });
-        }
-        let grants = batch
-            .grants
-            .into_iter()
-            .flat_map(|grant| {
-                self.grant(&Grant {
-                    job: grant.task.job,
-                    tasks: vec![grant.task.kind],
-                    node: grant.node,
-                    incarnation: grant.incarnation,
-                    fingerprint: grant.fingerprint,
-                    extra: grant.extra,
-                })
-            })
-            .collect();
-        Outcome::Batch(BatchOutcome { reports, grants })
     }
 }

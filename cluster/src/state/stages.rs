@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::job::{Job, Task, TaskPhase, task_mut};
 use super::reopen::MAX_REOPENS;
 use crate::model::{
-    Failure, Label, Level, LogTime, ObjectRef, Requirement, Stage, StageTask, TaskKind,
+    Cause, Failure, Label, Level, LogTime, ObjectRef, Requirement, Stage, StageTask, TaskKind,
 };
 
 /// The most tasks in one stage.
@@ -201,7 +201,7 @@ impl Job {
 
     /// Starts over without caches after a failure of `kind` that asks for it. `false`: the failure counts after all.
     pub(super) fn restart(&mut self, kind: TaskKind, failure: &Failure, now: LogTime) -> bool {
-        if failure.path.as_deref() == Some(Failure::SHORTCUT) {
+        if failure.cause() == Some(Cause::Shortcut) {
             let task = task_mut(&mut self.tasks, kind);
             return task.is_some_and(|task| !std::mem::replace(&mut task.no_cache, true));
         }

@@ -472,7 +472,7 @@ impl Step {
             Err(Failure {
                 code: Failure::ORIGIN.to_owned(),
                 message: "elsewhere".to_owned(),
-                path: [Failure::DEVICE, Failure::FINGERPRINT, Failure::STORE]
+                path: ["gpu", "fingerprint", "store"]
                     .get(usize::from(self.pick[3] % 4))
                     .map(ToString::to_string),
                 permanent: false,
@@ -481,7 +481,7 @@ impl Step {
             Err(Failure {
                 code: "invalid_source".to_owned(),
                 message: "broken".to_owned(),
-                path: [Failure::SHORTCUT, Failure::STAGES]
+                path: ["shortcut", "stages"]
                     .get(usize::from(self.spoil % 6))
                     .map(ToString::to_string),
                 permanent: self.pick[3].is_multiple_of(8),

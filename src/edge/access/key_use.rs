@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{KeyId, Level, LogTime};
+use cluster::model::{KeyId, LogTime};
 use tokio_util::sync::CancellationToken;
 
 use crate::context::Edge;
@@ -43,8 +43,7 @@ impl UsedKeys {
 
 fn is_due(state: &State, key: KeyId, now: LogTime) -> bool {
     let last = state.key_last_used(key);
-    state.level >= Level::WORKSPACES
-        && last.is_none_or(|last| now.millis_since(last) >= RESOLUTION_MILLIS)
+    last.is_none_or(|last| now.millis_since(last) >= RESOLUTION_MILLIS)
 }
 
 /// Commits the use of keys, until `stop` is cancelled.

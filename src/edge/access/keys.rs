@@ -1,7 +1,7 @@
 //! Commits the creation and revocation of API keys.
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{ApiKey, KeyId, KeyRestrictions, Level};
+use cluster::model::{ApiKey, KeyId, KeyRestrictions};
 
 use crate::api_keys::too_many_keys;
 use crate::context::Edge;
@@ -24,14 +24,11 @@ impl Edge {
     ) -> Result<ApiKey, ApiError> {
         let (id, is_admin) = (key.id, key.is_admin);
         let command = match creator {
-            Creator::Key(creator) if self.state().level >= Level(9) => {
-                Command::CreateWorkspaceKey { key, creator }
-            }
+            Creator::Key(creator) => Command::CreateWorkspaceKey { key, creator },
             Creator::Operator(restrictions) if restrictions != KeyRestrictions::default() => {
-                self.require_level("create a key with a scope or an expiry", Level::WORKSPACES)?;
                 Command::CreateRestrictedKey { key, restrictions }
             }
-            _ => Command::CreateKey(key),
+            Creator::Operator(_) => Command::CreateKey(key),
         };
         let outcome = match self.propose(command).await {
             Err(error) if error.code() == Code::WorkspaceSuspended => {

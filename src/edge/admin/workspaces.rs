@@ -200,7 +200,7 @@ fn known_names<'a>(edge: &'a Edge, state: &'a cluster::State) -> BTreeSet<&'a st
 async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), ApiError> {
     let conflict =
         |reason: &str| ApiError::new(Code::InvalidState, format!("Cannot {operation}: {reason}"));
-    match edge.propose_if_supported(operation, command).await {
+    match edge.propose(command).await {
         Ok(Outcome::Accepted) => edge.catch_up().await.map_err(|_| ApiError::not_applied()),
         Ok(Outcome::Rejected(Rejection::WorkspaceActive)) => {
             Err(conflict("it is active. Suspend it first."))

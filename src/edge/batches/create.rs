@@ -8,7 +8,7 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, Digest, JobId, Level, NewBatch, ObjectKey, ObjectRef};
+use cluster::model::{BatchId, Digest, JobId, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
 use serde::Serialize;
@@ -30,15 +30,13 @@ use crate::memory::{parsed_size, until_sent};
 use crate::openapi::errors;
 use crate::params::Params;
 use crate::preview::JudgedBody;
-use crate::projects::{LEVEL, encode, named_assets};
+use crate::projects::{encode, named_assets};
 use crate::store::{digest, keys};
 use crate::template::{
     BatchJson, Document, Fields, Packed, Reading, RowOptions, RowSource, Table, Triage, Values,
     number_duplicates,
 };
 
-/// Below this level, the leader may ignore the stored file names.
-const NUMBERING_LEVEL: Level = Level(14);
 /// The query parameters of a CSV request: those that are text, and those that are JSON.
 const TEXT_PARAMS: [&str; 6] = [
     "order_by",
@@ -315,7 +313,6 @@ pub(crate) async fn create(
     request: Request,
 ) -> Result<Response, ApiError> {
     let creation = Creation::read(&edge, request, Accepts::Rows).await?;
-    edge.require_level("create a batch", LEVEL)?;
     let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
     let bytes = parsed_size(creation.body.size()) + OVERHEAD_BYTES;
     let mut memory = edge.memory.new_rows.take(&workspace, bytes).await;
@@ -323,11 +320,7 @@ pub(crate) async fn create(
         Prologue::New(request, row) => (request, row),
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
     };
-    edge.require_level_for_webhook(request.webhook_url.as_deref())?;
     let numbers_duplicates = request.number_duplicates == Some(true);
-    if numbers_duplicates {
-        edge.require_level("number duplicate file names", NUMBERING_LEVEL)?;
-    }
     let _project_memory = match &request.project_id {
         Some(id) => Some(edge.reserve_project(&workspace, id, 0).await),
         None => None,
@@ -468,9 +461,6 @@ pub(crate) async fn create(
             .keys()
             .filter_map(|index| Some((u32::try_from(*index).ok()?, JobId::NIL))),
     );
-    if !skipped.is_empty() {
-        edge.require_level("skip invalid rows", Level::INVALID_ROWS)?;
-    }
     draft.input.errors.clone_from(invalid.by_row());
     named_assets(&draft.input.document.render_request, &mut assets);
     let id = BatchId(edge.fresh_ulid().0);

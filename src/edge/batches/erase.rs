@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use cluster::State;
 use cluster::command::{Command, InputReplacement, Outcome, Rejection};
-use cluster::model::{BatchId, JobId, Level, NewBatch, ObjectKey};
+use cluster::model::{BatchId, JobId, NewBatch, ObjectKey};
 use cluster::state::{Job, RenderBatch};
 
 use super::Details;
@@ -21,7 +21,6 @@ use crate::store::{ObjectStore, StoreError, keys};
 
 /// Purges a render and erases its row.
 pub(crate) async fn erase_row(edge: &Edge, job: &Job) -> Result<(), ApiError> {
-    edge.require_level("erase the row", Level::ERASURE)?;
     let origin = edge.state().library.origins.get(&job.id).copied();
     let Some((id, row)) = origin.and_then(|origin| origin.batch) else {
         let message =

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, IdempotencyRow, JobId, Level, NewBatch};
+use cluster::model::{BatchId, IdempotencyRow, JobId, NewBatch};
 use cluster::state::RenderBatch;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
@@ -95,9 +95,6 @@ async fn propose_copy(
     );
     let mut erased = Vec::from_iter(batch.rows.iter().map(|(row, (job, _))| (*row, *job)));
     erased.retain(is_erased);
-    if !erased.is_empty() {
-        edge.require_level("retry a batch with erased rows", Level::ERASURE)?;
-    }
     let mut with_cells = Vec::from_iter(erased.iter().map(|(row, _)| *row));
     with_cells.retain(|row| !index.is_erased(*row));
     if !with_cells.is_empty() {
@@ -115,15 +112,11 @@ async fn propose_copy(
         idempotency,
         ..NewBatch::clone(&batch.new)
     };
-    let command = if edge.state().level < Level::ERASURE {
-        Command::CreateBatch(new)
-    } else {
-        let source = (batch.new.id, batch.new.input.key.clone());
-        Command::RetryBatch {
-            new,
-            source,
-            erased,
-        }
+    let source = (batch.new.id, batch.new.input.key.clone());
+    let command = Command::RetryBatch {
+        new,
+        source,
+        erased,
     };
     match edge.propose_with(command, &keys).await? {
         Outcome::Rejected(Rejection::StaleVersion) => Err(lost(&subject(&batch.new))),

@@ -35,10 +35,10 @@ pub(super) fn refused(error: PreviewError) -> ApiError {
         tracing::error!(reason = failure.message, "a preview failed");
         return ApiError::internal();
     }
-    let path = failure.path.as_deref().unwrap_or("");
+    let path = failure.field().unwrap_or_default();
     ApiError::new(Code::ValidationFailed, failure.message.clone()).with_detail(
         path,
         &failure.code,
-        failure.message,
+        failure.message.clone(),
     )
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use cluster::model::{AssetId, Level, ObjectRef, Project, ProjectId};
+use cluster::model::{AssetId, ObjectRef, Project, ProjectId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,8 +22,6 @@ use crate::shares::Share;
 use crate::store::StoreError;
 use crate::template::Document;
 
-/// The state level that has projects and batches.
-pub(super) const LEVEL: Level = Level(10);
 /// The version of their stored objects, which are JSON: `[FORMAT, content]`.
 const FORMAT: u32 = 1;
 

@@ -14,7 +14,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::read::{ProjectBody, describe_whole, findings};
-use super::{LEVEL, encode, named_assets};
+use super::{encode, named_assets};
 use crate::access::within_bytes;
 use crate::composition::{self, ViolationCode};
 use crate::context::Edge;
@@ -197,7 +197,6 @@ pub(crate) async fn create(
     request: Request,
 ) -> Result<Response, ApiError> {
     let creation = Creation::read(&edge, request, Accepts::OptionalJson).await?;
-    edge.require_level("create a project", LEVEL)?;
     let workspace = creation.workspace.clone();
     let check = |json: composition::Json| {
         let mut fields = Fields::of(json.value(), "");

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use axum::body::Bytes;
 use cluster::command::{Command, Outcome, Rejection};
 use cluster::model::{
-    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, Level, NewRender, ObjectKey,
-    Origin, Submission,
+    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, NewRender, ObjectKey, Origin,
+    Submission,
 };
 use cluster::state::Job;
 use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};
-use crate::composition::{ElementKind, Validated, Violation, canonical_bytes};
+use crate::composition::{Validated, Violation, canonical_bytes};
 use crate::context::Edge;
 use crate::creation::conflict;
 use crate::error::{ApiError, Code};
@@ -39,7 +39,6 @@ pub(crate) struct Checked {
     pub(crate) webhook_url: Option<String>,
     has_destination: bool,
     has_remote_sources: bool,
-    has_subtitle_file: bool,
     /// What it needs of render nodes, and its uploads and imports, each with a path.
     capabilities: BTreeMap<Capability, String>,
     assets: Vec<(AssetId, String)>,
@@ -156,13 +155,14 @@ impl Edge {
             webhook_url: composition.webhook_url.clone(),
             has_destination: composition.destination.is_some(),
             has_remote_sources: has_remote_sources(&composition),
-            has_subtitle_file: composition.elements.iter().any(
-                |element| matches!(&element.kind, ElementKind::Text(text) if text.style.exports_cues()),
-            ),
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
             violations,
-            file_links: composition.source_urls().iter().filter_map(|used| FileLink::parse(&used.url)).collect(),
+            file_links: composition
+                .source_urls()
+                .iter()
+                .filter_map(|used| FileLink::parse(&used.url))
+                .collect(),
             task_type,
             bytes: request.to_bytes(),
             accepted: AcceptedRequest::new(request, outline.ok_or_else(ApiError::internal)?),
@@ -176,8 +176,14 @@ impl Edge {
         command: Command,
         keys: &[ObjectKey],
     ) -> Result<Outcome, ApiError> {
-        let outcome = self.propose(command).await;
+        let supported = self.require_level(&command);
+        let is_unsupported = supported.is_err();
+        let outcome = match supported {
+            Ok(()) => self.propose(command).await,
+            Err(error) => Err(error),
+        };
         let is_unused = match &outcome {
+            _ if is_unsupported => true,
             Ok(outcome) => !matches!(outcome, Outcome::Submitted(_) | Outcome::Accepted),
             // Neither can be committed later.
             Err(error) => matches!(error.code(), Code::StorageFull | Code::WorkspaceSuspended),
@@ -206,7 +212,6 @@ pub(crate) async fn admit(
         webhook_url,
         has_destination,
         has_remote_sources,
-        has_subtitle_file,
         capabilities,
         assets,
         violations,
@@ -229,17 +234,6 @@ pub(crate) async fn admit(
             return Err(ApiError::validation(missing));
         }
     }
-    if task_type.is_some_and(|task_type| task_type != Label::TRANSCRIBE) {
-        edge.require_level("create the task", Level::STAGES)?;
-    }
-    if capabilities.contains_key(&Capability::People) {
-        // Also for a row, which is not checked above.
-        edge.require_level("remove a background", Level::PINS)?;
-    }
-    if has_subtitle_file {
-        edge.require_level("write a subtitle file", Level::SUBTITLE_FILES)?;
-    }
-    edge.require_level_for_webhook(webhook_url.as_deref())?;
     let files = own_files(edge, workspace, &file_links, origin)?;
     if !files.is_empty() {
         let add_files = move || amended(&bytes, |request| request.own_files = files);
@@ -273,16 +267,10 @@ pub(crate) async fn admit(
         admission,
         has_remote_sources,
     };
-    let level = edge.state().level;
     let command = match (origin, task_type) {
         (Some(origin), _) => Command::AdmitFrom(render, origin),
-        (None, Some(Label::TRANSCRIBE)) if level < Level::STAGES => {
-            Command::AdmitTranscription(render)
-        }
         (None, Some(task_type)) => Command::AdmitTask(render, task_type),
-        _ if render.has_remote_sources && level >= Level(1) => Command::AdmitRender(render),
-        // A cluster that is not upgraded as a whole fetches sources when it prepares.
-        _ => Command::Admit(render.admission),
+        (None, None) => Command::AdmitRender(render),
     };
     match edge.propose_with(command, &[key]).await? {
         Outcome::Submitted(_) => {

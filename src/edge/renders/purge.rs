@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{JobId, Level};
+use cluster::model::JobId;
 use cluster::state::Job;
 
 use crate::batches::erase_row;
@@ -58,8 +58,7 @@ pub(crate) async fn purge_job(edge: &Edge, job: &Job) -> Result<Json<RenderBody>
         job: job.id,
         workspace: job.workspace.clone(),
     };
-    let operation = format!("purge the {}", crate::tasks::noun(job));
-    let outcome = edge.propose_if_supported(&operation, command).await?;
+    let outcome = edge.propose(command).await?;
     finish_purge(edge, job, outcome).await?;
     describe_purged(edge, job.id).await
 }
@@ -88,7 +87,7 @@ pub(crate) async fn finish_purge(edge: &Edge, job: &Job, outcome: Outcome) -> Re
         }
     }
     // If this fails or is interrupted, the leader completes the queued deletion.
-    match purge_render(edge.parts.store.as_ref(), edge.state().level, workspace, id).await {
+    match purge_render(edge.parts.store.as_ref(), workspace, id).await {
         // The files are gone, and the outline is stored once there is space.
         Ok(()) | Err(StoreError::Full) => Ok(()),
         Err(error) => Err(error.into()),
@@ -102,21 +101,16 @@ async fn describe_purged(edge: &Edge, id: JobId) -> Result<Json<RenderBody>, Api
     ))
 }
 
-/// Deletes a render's files, and replaces its request with an outline if every server at `level` can read one. Safe to
-/// repeat.
+/// Deletes a render's files, and replaces its request with an outline. Safe to repeat.
 ///
 /// # Errors
 /// The store's first error, after every step has been attempted.
 pub async fn purge_render(
     store: &dyn ObjectStore,
-    level: Level,
     workspace: &str,
     job: JobId,
 ) -> Result<(), StoreError> {
     let deleted = store::purge::render(store, workspace, job).await;
-    if level < Level(9) {
-        return deleted;
-    }
     let replaced = replace_request(store, job).await;
     deleted.and(replaced)
 }

@@ -43,7 +43,6 @@ pub(crate) async fn create(
     });
     let wanted = judged.await?;
     edge.refuse_if_draining()?;
-    edge.require_level_for_webhook(Some(&wanted.url))?;
     let events = match wanted.events {
         Some(Chosen(wanted)) => EventKind::ALL
             .into_iter()
@@ -74,13 +73,7 @@ pub(crate) async fn create(
         // Stamped by the log.
         created_at: LogTime(0),
     };
-    match edge
-        .propose_if_supported(
-            "subscribe to these events",
-            Command::CreateEndpoint(endpoint),
-        )
-        .await?
-    {
+    match edge.propose(Command::CreateEndpoint(endpoint)).await? {
         Outcome::Accepted => {}
         Outcome::Rejected(Rejection::EnoughEndpoints) => {
             return Err(ApiError::new(

@@ -105,8 +105,7 @@ pub(crate) async fn rotate_workspace(
             secret: sealed.clone(),
             overlap_millis: OVERLAP_MILLIS,
         };
-        edge.propose_if_supported("rotate the secret", command)
-            .await?;
+        edge.propose(command).await?;
         edge.once(|state| {
             state
                 .secrets
@@ -133,8 +132,7 @@ async fn replace_workspace_secret(
         from: old.clone(),
         to: new.clone(),
     }]);
-    edge.propose_if_supported("rotate the secret", command)
-        .await?;
+    edge.propose(command).await?;
     let is_replaced = edge
         .once(|state| {
             let current = &state.secrets.get(workspace)?.current;

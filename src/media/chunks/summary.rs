@@ -22,13 +22,7 @@ pub(crate) struct ClipFindings {
     pub(crate) damaged: Vec<(u64, u64)>,
     pub(crate) triggers: TriggerLevels,
     /// Whether its channels differ.
-    #[serde(default = "assume_stereo")]
     pub(crate) is_stereo: bool,
-}
-
-/// For the summary of an older node.
-fn assume_stereo() -> bool {
-    true
 }
 
 /// The report of a mix, from the findings about each of its clips.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use actors::ports::{Clock, Coordinator};
 use cluster::State;
 use cluster::command::{Command, Retention as Ages};
-use cluster::model::{Asset, AssetId, AssetStatus, DeliveryId, Level, LogTime};
+use cluster::model::{Asset, AssetId, AssetStatus, DeliveryId, LogTime};
 use cluster::state::ARRIVED_KEPT_MILLIS;
 use tokio_util::sync::CancellationToken;
 
@@ -160,7 +160,7 @@ impl AssetJanitor {
     /// Drops what the log of deliveries of a workspace has beyond its number.
     async fn forget(&self, state: &State) {
         let beyond = beyond_log(state);
-        if beyond.is_empty() || state.level < Level(2) {
+        if beyond.is_empty() {
             return;
         }
         let bodies = beyond
@@ -209,8 +209,8 @@ mod tests {
     use actors::ports::Leadership;
     use cluster::command::{Outcome, Stamped};
     use cluster::model::{
-        AssetKind, Digest, Endpoint, EndpointId, EventKind, JobId, LogIndex, ObjectKey, ObjectRef,
-        RanTime, Sealed, Secret, Submission,
+        AssetKind, Digest, Endpoint, EndpointId, EventKind, JobId, Level, LogIndex, ObjectKey,
+        ObjectRef, RanTime, Sealed, Secret, Submission,
     };
 
     use super::super::janitor::tests::{Log, NOW, Still, apply_at, new_asset, policy, world};

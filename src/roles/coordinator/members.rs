@@ -127,7 +127,7 @@ async fn follow(State(service): State<MemberService>, body: Bytes) -> Result<Bod
     Ok(Body::from_stream(parts))
 }
 
-/// The member that a request is for. Earlier builds name none.
+/// The member that a request is for. A caller that does not know its ID names none.
 #[derive(Debug, Deserialize)]
 struct Addressed {
     node: Option<u64>,

@@ -26,10 +26,8 @@ pub(crate) const CLUSTER: &str = "/node/cluster";
 pub(crate) const COORDINATORS: &str = "/node/coordinators";
 /// Takes a [`Registration`], answers with the result of [`Leader::register`].
 pub(crate) const REGISTER: &str = "/node/register";
-/// Takes a [`Poll`], answers with that of [`Leader::poll`].
-pub(crate) const POLL: &str = "/node/poll";
-/// The same with an [`ExtendedPoll`] and an [`ExtendedAnswer`]. Builds below level 13 lack it.
-pub(crate) const EXTENDED_POLL: &str = "/node/poll/13";
+/// Takes an [`ExtendedPoll`], answers with an [`ExtendedAnswer`].
+pub(crate) const POLL: &str = "/node/poll/13";
 /// Takes a [`StandingQuery`], answers with that of [`Leader::standing`].
 pub(crate) const STANDING: &str = "/node/standing";
 /// Takes a node ID and the JSON of its inventory.
@@ -116,7 +114,6 @@ pub(crate) fn routes(nodes: Arc<OnceLock<Nodes>>) -> Router {
     Router::new()
         .route(REGISTER, post(register))
         .route(POLL, post(poll))
-        .route(EXTENDED_POLL, post(extended_poll))
         .route(STANDING, post(standing))
         .route(INVENTORY, post(inventory))
         .route_layer(require(&[Role::Render]))
@@ -167,18 +164,8 @@ async fn poll(
     body: Bytes,
 ) -> Answer {
     let nodes = open(&nodes)?;
-    let poll: Poll = decoded(&body)?;
-    nodes.admit(poll.node, &peer)?;
-    encoded(&nodes.leader.poll(poll).await)
-}
-
-async fn extended_poll(
-    State(nodes): State<Arc<OnceLock<Nodes>>>,
-    Extension(peer): Extension<Peer>,
-    body: Bytes,
-) -> Answer {
-    let nodes = open(&nodes)?;
     let (poll, costs): ExtendedPoll = decoded(&body)?;
+    let costs = costs.unwrap_or_default();
     nodes.admit(poll.node, &peer)?;
     encoded(&ExtendedAnswer::from(
         nodes.leader.poll(Poll { costs, ..poll }).await,
@@ -357,7 +344,7 @@ mod tests {
             settling_slots: 0,
             free_transfers: 0,
             draining: false,
-            costs: None,
+            costs: Vec::new(),
         };
         assert_eq!(leader.register(registration(1)).await, Ok(()));
         leader.registered().await.unwrap();

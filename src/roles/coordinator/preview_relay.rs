@@ -191,18 +191,17 @@ impl PreviewRelay {
         }
     }
 
-    /// The next request for `node`, unless that is drained or quarantined. Nodes of earlier builds give no ID.
-    pub(crate) async fn take(&self, node: Option<NodeId>, log: &ClusterLog) -> Taken {
-        self.take_while(node, || node.is_none_or(|node| takes_work(log, node)))
-            .await
+    /// The next request for `node`, unless that is drained or quarantined.
+    pub(crate) async fn take(&self, node: NodeId, log: &ClusterLog) -> Taken {
+        self.take_while(node, || takes_work(log, node)).await
     }
 
-    async fn take_while(&self, node: Option<NodeId>, takes_work: impl Fn() -> bool) -> Taken {
+    async fn take_while(&self, node: NodeId, takes_work: impl Fn() -> bool) -> Taken {
         let until = Instant::now() + HOLD;
         while Instant::now() < until {
             let added = self.added.notified();
             if !takes_work() {
-                self.lock().nodes.retain(|id, _| Some(*id) != node);
+                self.lock().nodes.remove(&node);
             } else if let Some((number, request)) = self.next(node) {
                 return Taken::Request(number, request.to_vec());
             }
@@ -218,7 +217,7 @@ impl PreviewRelay {
         open.is_some_and(|open| open.answer.send(drawn.answer).is_ok())
     }
 
-    fn next(&self, node: Option<NodeId>) -> Option<(u64, Bytes)> {
+    fn next(&self, node: NodeId) -> Option<(u64, Bytes)> {
         let Requests {
             queued,
             open,
@@ -229,9 +228,9 @@ impl PreviewRelay {
         } = &mut *self.lock();
         *unserved = None;
         *asked = Some(Instant::now());
-        nodes.extend(node.zip(*asked));
+        nodes.insert(node, Instant::now());
         let is_available = |open: &Open| {
-            let is_free = open.node == node
+            let is_free = open.node == Some(node)
                 || open.since.elapsed() >= RESERVED
                 || open.node.is_none_or(|other| !nodes.contains_key(&other));
             is_free && open.needs.admits(node, &self.inventories)
@@ -241,7 +240,7 @@ impl PreviewRelay {
             .position(|(number, _)| open.get(number).is_some_and(is_available))?;
         let next = queued.remove(position)?;
         let open = open.get_mut(&next.0)?;
-        open.node = node;
+        open.node = Some(node);
         open.taken.take()?.send(()).ok()?;
         Some(next)
     }
@@ -323,8 +322,10 @@ async fn demand(State(place): State<Arc<OnceLock<RelayPlace>>>) -> Answer {
 }
 
 async fn take(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> Answer {
+    let node =
+        codec::decode(&body).map_err(|error| (StatusCode::BAD_REQUEST, error.to_string()))?;
     encoded(&match leading(&place).zip(place.get()) {
-        Some((relay, place)) => relay.take(codec::decode(&body).ok(), &place.log).await,
+        Some((relay, place)) => relay.take(node, &place.log).await,
         None => Taken::NotLeading,
     })
 }
@@ -350,7 +351,8 @@ mod tests {
             let relay = relay.clone();
             async move {
                 for _ in 0..2 {
-                    let Taken::Request(number, request) = relay.take_while(None, || true).await
+                    let Taken::Request(number, request) =
+                        relay.take_while(NodeId(1), || true).await
                     else {
                         return false;
                     };
@@ -368,7 +370,7 @@ mod tests {
         assert_eq!(one, Relayed::Answer(b"drawn one".to_vec()));
         assert_eq!(other, Relayed::Answer(b"drawn other".to_vec()));
         assert!(node.await.unwrap());
-        assert_eq!(relay.take_while(None, || true).await, Taken::Nothing);
+        assert_eq!(relay.take_while(NodeId(1), || true).await, Taken::Nothing);
     }
 
     #[tokio::test(start_paused = true)]
@@ -383,9 +385,9 @@ mod tests {
         assert!(!relay.wants_node());
 
         relay.draw(Bytes::new()).await;
-        relay.take_while(Some(NodeId(1)), || false).await;
+        relay.take_while(NodeId(1), || false).await;
         assert!(relay.wants_node(), "the node is drained");
-        relay.take_while(Some(NodeId(2)), || true).await;
+        relay.take_while(NodeId(2), || true).await;
         assert!(!relay.wants_node());
     }
 
@@ -393,7 +395,7 @@ mod tests {
     async fn a_drained_node_gets_no_preview() {
         let relay = PreviewRelay::default();
         let outcome = tokio::join!(
-            relay.take_while(Some(NodeId(1)), || false),
+            relay.take_while(NodeId(1), || false),
             relay.draw(Bytes::new())
         );
         assert_eq!(outcome, (Taken::Nothing, Relayed::Unavailable));
@@ -416,7 +418,7 @@ mod tests {
             async move { relay.draw(Bytes::new()).await }
         });
         assert!(matches!(
-            relay.take_while(None, || true).await,
+            relay.take_while(NodeId(1), || true).await,
             Taken::Request(1, _)
         ));
         // The only node draws: the next request waits for it, but not as long as it may draw.

@@ -50,12 +50,10 @@ pub(crate) async fn run(
         let found = secrets.iter().map(|one| one.from.clone()).collect();
         let before = std::mem::replace(&mut before, found);
         secrets.retain(|one| before.contains(&one.from));
-        let command = Command::Reseal(secrets);
-        let is_of_level = command.levels().contains(&coordinator.state().level);
-        if !is_of_level || matches!(&command, Command::Reseal(secrets) if secrets.is_empty()) {
+        if secrets.is_empty() {
             continue;
         }
-        if let Err(error) = coordinator.propose(command).await {
+        if let Err(error) = coordinator.propose(Command::Reseal(secrets)).await {
             loop_item_failed("resealing");
             tracing::debug!(%error, "webhook secrets are not re-encrypted yet");
         }

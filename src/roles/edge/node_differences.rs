@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use actors::Inventory;
 use cluster::model::NodeId;
 
-/// The capability that states `media.allow_private_networks`. Older nodes announce neither value.
+/// The capability that states `media.allow_private_networks`.
 pub(crate) fn private_networks(is_allowed: bool) -> String {
     let value = if is_allowed { "allowed" } else { "denied" };
     format!("private-networks:{value}")

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use cluster::coordinator::{Coordinator, Leadership};
+use cluster::coordinator::Coordinator;
 use cluster::model::ObjectKey;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -71,15 +71,6 @@ impl Writer {
         &self.coordinator.identity().cluster_id
     }
 
-    /// The term in which this process leads.
-    fn term(&self) -> Option<u64> {
-        let leadership = *self.coordinator.leadership().borrow();
-        match leadership {
-            Leadership::Leader { term } => self.coordinator.leads().then_some(term),
-            Leadership::Other => None,
-        }
-    }
-
     /// Compares the heartbeat of a marked store with the state. A call that fails or is dropped is repeated by the next.
     pub(super) async fn check(&self, store: &dyn ObjectStore) -> Result<Standing, StoreError> {
         if !self.coordinator.leads() {
@@ -97,7 +88,7 @@ impl Writer {
         if foreign.is_some() || index.is_some() {
             // After the heartbeat, so that a state without a gap is at least as new.
             let state = self.coordinator.read().await.ok();
-            let Some((state, term)) = state.zip(self.term()) else {
+            let Some((state, term)) = state.zip(self.coordinator.term()) else {
                 return Ok(Standing::Unconfirmed);
             };
             let node = self.coordinator.identity().node_id;
@@ -193,7 +184,7 @@ impl Writer {
     /// Writes the next beat, if this process leads and has checked the previous one.
     pub(super) async fn beat(&self, store: &dyn ObjectStore) {
         let mut progress = self.progress.lock().await;
-        let Some(term) = self.term().filter(|_| progress.has_read) else {
+        let Some(term) = self.coordinator.term().filter(|_| progress.has_read) else {
             return;
         };
         let state = self.coordinator.state();

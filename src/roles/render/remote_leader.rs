@@ -8,7 +8,6 @@ use std::time::Duration;
 use actors::poll::{
     ExtendedAnswer, Leader, LeaderRank, Poll, PollAnswer, PollError, RegisterError, StandingQuery,
 };
-use axum::http::StatusCode;
 use cluster::model::{NodeId, NodeState, Registration};
 use cluster::{Coordinator, codec};
 use futures::FutureExt;
@@ -17,10 +16,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 
-use crate::internal::{CallError, Client};
+use crate::internal::Client;
 use crate::roles::coordinator::{
-    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, EXTENDED_POLL, INVENTORY, POLL, PREVIEW_DRAWN,
-    PREVIEW_TAKE, REGISTER, STANDING, Taken, Welcome,
+    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, INVENTORY, POLL, PREVIEW_DRAWN, PREVIEW_TAKE,
+    REGISTER, STANDING, Taken, Welcome,
 };
 use crate::roles::processes::{ProcessReport, REPORT};
 
@@ -138,7 +137,6 @@ impl RemoteLeader {
         let first = shared.current.load(Ordering::Relaxed);
         for index in first..first + shared.places.count() {
             let address = shared.places.at(index)?;
-            // An earlier build does not have the route, which is no reason to warn.
             let answer = shared.ask(&address, COORDINATORS, &(), LIMIT).await;
             match answer {
                 Ok(facts) => {
@@ -275,27 +273,13 @@ impl Shared {
         codec::decode(&answer).map_err(|error| format!("failed to decode the response: {error}"))
     }
 
-    /// Polls in the newest form that the coordinator knows.
     async fn poll(&self, address: String, poll: &Poll) -> Result<PollAnswer, String> {
-        let body = codec::encode(&(poll, &poll.costs)).map_err(|error| error.to_string())?;
-        match self
-            .client
-            .call(&address, EXTENDED_POLL, body.into(), LIMIT)
-            .await
-        {
-            Ok(answer) => codec::decode::<ExtendedAnswer>(&answer)
-                .map(PollAnswer::from)
-                .map_err(|error| format!("failed to decode the response: {error}")),
-            Err(CallError::Refused {
-                status: StatusCode::NOT_FOUND,
-                ..
-            }) => self.ask(&address, POLL, poll, LIMIT).await,
-            Err(error) => Err(error.to_string()),
-        }
+        let body = (poll, Some(&poll.costs));
+        let answer: ExtendedAnswer = self.ask(&address, POLL, &body, LIMIT).await?;
+        Ok(answer.into())
     }
 
-    /// Asks the one that answers polls. An earlier build may not have the route, which is no reason to ask others or
-    /// to warn.
+    /// Asks the one that answers polls. A failure is no reason to ask others or to warn.
     async fn ask_current<T: DeserializeOwned>(
         &self,
         path: &str,

@@ -19,7 +19,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
-use cluster::model::{Digest, Fingerprint};
+use cluster::model::{Cause, Digest, Fingerprint};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -205,7 +205,9 @@ fn examine(mut tools: Tools, directory: PathBuf, memory: &File) -> anyhow::Resul
             std::mem::forget(tools);
         })?;
     let golden = match golden.recv_timeout(GOLDEN_LIMIT) {
-        Ok(Err(failure)) if failure.is_of_device() => anyhow::bail!(failure.message),
+        Ok(Err(failure)) if failure.cause() == Some(Cause::Device) => {
+            anyhow::bail!(failure.message)
+        }
         Ok(result) => result.map_err(|failure| failure.message),
         Err(RecvTimeoutError::Timeout) => Err(format!("timed out after {GOLDEN_LIMIT:?}")),
         Err(RecvTimeoutError::Disconnected) => Err("the golden render panicked".to_owned()),

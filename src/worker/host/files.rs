@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
-use cluster::model::{Failure, ObjectKey, ObjectRef};
+use cluster::model::{Cause, Failure, ObjectKey, ObjectRef};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use tokio::io::{AsyncWriteExt as _, BufWriter};
@@ -150,7 +150,7 @@ impl<'a> Files<'a> {
                     if key.0.starts_with(keys::JOBS) =>
                 {
                     Failure {
-                        path: Some(Failure::PLAN.to_owned()),
+                        path: Some(Cause::Plan.path()),
                         ..failure::of_store(&error)
                     }
                 }

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use cluster::model::{Arrival, Asset, AssetKind, Digest, Failure, Ingested, ObjectKey, ObjectRef};
+use cluster::model::{
+    Arrival, Asset, AssetKind, Cause, Digest, Failure, Ingested, ObjectKey, ObjectRef,
+};
 use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
@@ -134,7 +136,7 @@ async fn copied(
     let owner = Some(asset.id()).filter(|id| id.kind != AssetKind::Probe);
     let copy = transfer::copy_own(shared, owner, &file, None, "the URL", progress).await;
     let object = copy.map_err(|mut failure| {
-        failure.path.take_if(|path| path != Failure::STORE);
+        failure.path.take_if(|path| *path != Cause::Store.path());
         failure
     })?;
     let local =
@@ -151,7 +153,10 @@ async fn copied(
 /// A failure that names no element: an asset has none.
 fn without_element(unfetched: &Unfetched, subject: &str) -> FetchFailure {
     let mut failed = FetchFailure::new(unfetched, subject);
-    failed.failure.path.take_if(|path| path != Failure::STORE);
+    failed
+        .failure
+        .path
+        .take_if(|path| *path != Cause::Store.path());
     failed
 }
 
@@ -307,7 +312,7 @@ async fn link(
         let copying = shared.fetcher.indexing(&object, &file, copying);
         let copied = moving_file(upload.size, goes_on(progress), copying).await;
         copied.map_err(|error| gone(&error))?;
-        // During an upgrade, an older leader evicts by time of use.
+        // A hard link has the upload's age, and could be trimmed before the log names it.
         let touched = shared.store.touch(&object.key).await;
         touched.map_err(|error| failure::of_store(&error))?;
     }

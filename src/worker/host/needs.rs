@@ -22,7 +22,7 @@ pub(super) struct Needs {
 
 /// Whether the task gets a free second attempt with whole sources if less turns out not to be enough.
 fn can_fall_back(assignment: &Assignment) -> bool {
-    assignment.extension.supports_stages && !assignment.no_cache
+    !assignment.no_cache
 }
 
 impl Needs {

@@ -186,27 +186,15 @@ impl Output<'_> {
             .filter(|_| sizes.sum::<Option<u64>>() == Some(audio.size));
         let count =
             count.ok_or_else(|| failure::engine("the worker returned invalid speech chunks"))?;
-        // An older node may be the only one with a model.
-        let extension = &self.assignment.extension;
-        let is_stage = extension.supports_stages && !extension.has_older_nodes;
         let list = speech::ChunkList {
-            first: if is_stage {
-                0
-            } else {
-                self.assignment.inputs.len()
-            },
+            first: 0,
             chunks,
             audio,
         };
         let object = self.put_json(self.key("json"), &list).await?;
-        Ok(if is_stage {
-            TaskOutput::Deferred(vec![Stage::transcription(object, count)])
-        } else {
-            TaskOutput::SpeechNeeded {
-                object,
-                chunks: count,
-            }
-        })
+        Ok(TaskOutput::Deferred(vec![Stage::transcription(
+            object, count,
+        )]))
     }
 
     async fn transcript(&self, file: &Path, warnings: Vec<Warning>) -> Result<TaskOutput, Failure> {

@@ -28,7 +28,7 @@ const TRANSCRIBED_MS: Label = Label::new("transcribed_ms").expect("a valid label
 /// The chunks that one prepare asked for.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct ChunkList {
-    /// The number of the first one's task: 0, except below level 13.
+    /// The number of the first one's task: 0, except in lists that were stored below level 13.
     pub(super) first: usize,
     /// Each with the digest of its source.
     pub(super) chunks: Vec<(Digest, Chunk)>,

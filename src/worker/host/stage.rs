@@ -21,7 +21,7 @@ use crate::order::{
     self, AudioOrder, AudioStep, Envelope, FetchedSource, IngestOrder, JoinOrder, Order,
     PrepareOrder, SegmentsOrder,
 };
-use crate::plan::{CutSettings, Plan, asset_of};
+use crate::plan::{Plan, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::Purpose;
 
@@ -309,11 +309,7 @@ async fn prepare(
         is_transcription: request.is_transcription,
         composition: request.composition,
         sources,
-        cuts: CutSettings {
-            parallel_audio: shared.settings.cuts.parallel_audio
-                && assignment.extension.supports_stages,
-            ..shared.settings.cuts
-        },
+        cuts: shared.settings.cuts,
         max_duration: shared.settings.limits.duration,
         max_render_pixels: shared.settings.limits.render_pixels,
         out: files.dirs.output.clone(),

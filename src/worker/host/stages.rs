@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use actors::ports::Assignment;
-use cluster::model::{Failure, Label, ObjectRef, Stage, TaskKind, TaskOutput};
+use cluster::model::{Cause, Failure, Label, ObjectRef, Stage, TaskKind, TaskOutput};
 use framelane_model::capability::Capability;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -125,7 +125,7 @@ pub(super) async fn verified(shared: &Shared, object: &ObjectRef) -> Result<byte
 pub(super) fn lost(error: &StoreError) -> Failure {
     let mut failure = failure::of_store(error);
     if matches!(error, StoreError::NotFound(_) | StoreError::Damaged(_)) {
-        failure.path = Some(Failure::STAGES.to_owned());
+        failure.path = Some(Cause::Stages.path());
     }
     failure
 }

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use actors::ports::{Assignment, LOST_SOURCES, Transferred};
+use actors::ports::{Assignment, Transferred};
 use cluster::model::{
-    AssetId, Digest, Epoch, Failure, JobId, ObjectKey, ObjectRef, TaskKind, TaskOutput,
+    AssetId, Cause, Digest, Epoch, Failure, JobId, ObjectKey, ObjectRef, TaskKind, TaskOutput,
 };
 use framelane_types::SizeLimit;
 use framelane_types::fault::MAX_ORIGIN_WAIT;
@@ -35,7 +35,7 @@ pub(super) struct FetchedSources {
     pub(super) by_url: BTreeMap<String, Fetched>,
 }
 
-/// One remote source. An older build fails to parse the second form, so a newer node prepares such a render.
+/// One remote source.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Fetched {
@@ -313,7 +313,7 @@ pub async fn fetched_sources(
 pub(super) fn lost(error: &StoreError) -> Failure {
     match error {
         StoreError::NotFound(_) | StoreError::Damaged(_) => Failure {
-            path: Some(LOST_SOURCES.to_owned()),
+            path: Some(Cause::Sources.path()),
             ..failure::of_store(error)
         },
         StoreError::Full | StoreError::Io(_) => failure::of_store(error),

@@ -1,6 +1,6 @@
 //! Which nodes the cluster forgets.
 
-use cluster::model::{Level, NodeState};
+use cluster::model::NodeState;
 
 use super::*;
 
@@ -43,11 +43,6 @@ fn nodes_are_forgotten_after_a_long_silence() {
         bench.apply(Command::RegisterNode(node(3, 1, 1)));
         let want = Vec::from_iter(is_gone.then_some((node_id, Incarnation(1))));
         assert_eq!(gone(&mut bench), want, "{state:?} for {minutes} minutes");
-        bench.state.level = Level(5);
-        assert!(
-            gone(&mut bench).is_empty(),
-            "the command does not exist yet"
-        );
     }
 }
 

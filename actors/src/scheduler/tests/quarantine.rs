@@ -6,7 +6,6 @@ use cluster::model::{
 };
 
 use super::*;
-use crate::ports::LOST_DEVICE;
 use crate::testkit;
 
 fn bench(nodes: u64) -> Bench {
@@ -84,7 +83,7 @@ fn a_node_is_quarantined_for_what_others_then_do() {
     let crash = || broken("worker exited: signal 6");
     let exhausted = || broken("worker reached its memory limit; raise render.worker_memory");
     let exhausted_device = Failure {
-        path: Some(Failure::DEVICE.to_owned()),
+        path: Some("gpu".to_owned()),
         ..exhausted()
     };
     // Jobs that fail on node 1, how, on how many other nodes too, and minutes between them.
@@ -94,24 +93,10 @@ fn a_node_is_quarantined_for_what_others_then_do() {
         ("a render's memory", 5, exhausted(), 0, 0, None),
         ("its memory on a device", 5, exhausted_device, 0, 0, None),
         ("poison", 5, crash(), 2, 0, None),
-        ("a full store", 5, unstored(Failure::NO_SPACE), 2, 0, None),
-        (
-            "a store that is back",
-            3,
-            unstored(Failure::STORE),
-            0,
-            0,
-            None,
-        ),
-        (
-            "its way to the store",
-            4,
-            unstored(Failure::STORE),
-            0,
-            0,
-            Some(1),
-        ),
-        ("its disk", 4, unstored(Failure::NO_SPACE), 0, 0, Some(1)),
+        ("a full store", 5, unstored("storage"), 2, 0, None),
+        ("a store that is back", 3, unstored("store"), 0, 0, None),
+        ("its way to the store", 4, unstored("store"), 0, 0, Some(1)),
+        ("its disk", 4, unstored("storage"), 0, 0, Some(1)),
         ("seldom", 5, crash(), 0, 5, None),
     ];
     for (what, jobs, failure, others, minutes, want) in cases {
@@ -137,7 +122,7 @@ fn a_node_is_quarantined_for_what_others_then_do() {
 fn the_last_node_of_a_fingerprint_goes_on_though_it_lost_its_device() {
     let lost = || {
         Some(Failure {
-            path: Some(Failure::DEVICE.to_owned()),
+            path: Some("gpu".to_owned()),
             ..broken("any message")
         })
     };
@@ -197,7 +182,15 @@ fn a_quarantined_node_that_is_gone_keeps_no_other_one_at_work() {
         for id in 1..=still_poll {
             bench.send(&poll(id, 0, &[]));
         }
-        attempt(&mut bench, 1, 1, Some(broken(LOST_DEVICE)));
+        attempt(
+            &mut bench,
+            1,
+            1,
+            Some(Failure {
+                path: Some("gpu".to_owned()),
+                ..broken("GPU device was lost")
+            }),
+        );
         assert_eq!(to_quarantine(&mut bench), want, "{still_poll} nodes poll");
     }
 }

@@ -106,7 +106,7 @@ fn a_node_that_never_has_space_is_not_waited_for() {
         bench.apply(Command::RegisterNode(node(2, 1, 1)));
         for _ in 0..times {
             bench.ask(&poll(2, 1, &[])).unwrap();
-            fail_on(&mut bench, 2, Some(Failure::NO_SPACE), &[0]);
+            fail_on(&mut bench, 2, Some("storage"), &[0]);
             // Until the store may have space.
             bench.pass(Duration::from_secs(5));
         }

@@ -276,20 +276,15 @@ fn within_a_workspace_only_a_higher_priority_takes_a_run_back() {
 
 #[test]
 fn a_lost_node_counts_for_the_segment_that_it_was_rendering() {
-    // The level, units of each segment, whether another run shares the node, and what is charged.
-    let cases: [(u32, &[u64], bool, &[u32]); 8] = [
-        (18, &[7, 0, 0], false, &[0]),
-        (18, &[30, 4, 0], false, &[1]),
-        (18, &[0, 0, 0], false, &[]),
-        (18, &[7, 0, 0], true, &[]),
-        (19, &[7, 0, 0], false, &[0]),
-        (19, &[30, 4, 0], false, &[1]),
-        (19, &[0, 0, 0], false, &[0]),
-        (19, &[7, 0, 0], true, &[0]),
+    // The units of each segment, whether another run shares the node, and what is charged.
+    let cases: [(&[u64], bool, &[u32]); 4] = [
+        (&[7, 0, 0], false, &[0]),
+        (&[30, 4, 0], false, &[1]),
+        (&[0, 0, 0], false, &[0]),
+        (&[7, 0, 0], true, &[0]),
     ];
-    for (level, units, is_shared, want) in cases {
+    for (units, is_shared, want) in cases {
         let mut bench = Bench::new(open(3, 30));
-        bench.state.level = cluster::model::Level(level);
         if is_shared {
             submit(&mut bench, 9, "other", 0);
         }
@@ -314,10 +309,7 @@ fn a_lost_node_counts_for_the_segment_that_it_was_rendering() {
             .map(|one| one.task.kind)
             .collect();
         let want: Vec<TaskKind> = want.iter().copied().map(TaskKind::Segment).collect();
-        assert_eq!(
-            charged, want,
-            "level {level}, {units:?}, shared: {is_shared}"
-        );
+        assert_eq!(charged, want, "{units:?}, shared: {is_shared}");
         assert_eq!(round.releases.len(), 3);
     }
 }

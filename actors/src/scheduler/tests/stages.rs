@@ -7,10 +7,10 @@ use crate::Inventory;
 use crate::testkit::object;
 
 #[test]
-fn a_stage_goes_to_nodes_that_understand_it_and_meet_its_requirement() {
+fn a_stage_goes_to_nodes_that_meet_its_requirement() {
     for takes_slot in [true, false] {
         let mut bench = Bench::new(newest());
-        for (id, capability) in [(1, "other"), (2, "voice"), (3, "voice")] {
+        for (id, capability) in [(1, "other"), (3, "voice")] {
             bench.apply(Command::RegisterNode(node(id, 1, 4)));
             let inventory = Inventory {
                 capabilities: [capability.to_owned()].into(),
@@ -22,17 +22,12 @@ fn a_stage_goes_to_nodes_that_understand_it_and_meet_its_requirement() {
                 .update(NodeId(id), inventory, &bench.state);
         }
         bench.apply(Command::SubmitJob(submission(JOB)));
-        bench.send(&Poll {
-            costs: None,
-            ..poll(2, 0, &[])
-        });
         let prepare = bench
             .ask(&poll(1, 1, &[]))
             .unwrap()
             .assign
             .remove(0)
             .remove(0);
-        assert!(prepare.extension.supports_stages && prepare.extension.has_older_nodes);
 
         let mut stage = Stage::new(Label::new("speak").unwrap(), object("payload", 1), 2);
         stage.takes_slot = takes_slot;
@@ -51,10 +46,6 @@ fn a_stage_goes_to_nodes_that_understand_it_and_meet_its_requirement() {
         bench.send(&Poll {
             reports: vec![report],
             ..idle(1)
-        });
-        bench.send(&Poll {
-            costs: None,
-            ..idle(2)
         });
         assert_eq!(bench.round().unwrap().grants, []);
 

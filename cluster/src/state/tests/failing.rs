@@ -40,7 +40,7 @@ fn the_third_failure_of_a_task_ends_the_job() {
 /// A node cannot read the plan.
 fn unreadable() -> Failure {
     Failure {
-        path: Some(Failure::PLAN.to_owned()),
+        path: Some("plan".to_owned()),
         ..failure(false)
     }
 }
@@ -180,7 +180,7 @@ fn a_store_that_was_away_counted_before_level_4() {
     let failure = || Failure {
         code: "storage_unavailable".to_owned(),
         message: String::new(),
-        path: Some(Failure::STORE.to_owned()),
+        path: Some("store".to_owned()),
         permanent: false,
     };
     for _ in 0..3 {
@@ -201,7 +201,7 @@ fn a_store_that_is_full_or_away_counts_against_no_render() {
         permanent: false,
     };
     for number in 0..10 {
-        let path = [Failure::NO_SPACE, Failure::STORE][number % 2];
+        let path = ["storage", "store"][number % 2];
         let granted = world.grant(kind).unwrap();
         let mut failed = report(&granted, Err(of_store(path)));
         failed.retry_after_millis = 500;

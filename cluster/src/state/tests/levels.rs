@@ -86,22 +86,22 @@ fn a_jump_of_log_time_keeps_no_task_waiting_and_makes_no_job_older() {
 }
 
 #[test]
-fn a_state_is_written_in_the_shape_of_its_level() {
+fn a_state_is_written_as_the_previous_release_does_until_the_level_rises() {
     let mut old = World::of_level(Level(0));
     old.apply(Command::SubmitJob(submission(JOB)));
     let new = World::rendered();
     let released = World::of_level(Level(7));
     for (state, version) in [
-        (&old.state, 2),
-        (&released.state, 3),
-        (&World::of_level(Level(8)).state, 4),
-        (&World::of_level(Level(9)).state, 5),
-        (&World::of_level(Level(10)).state, 6),
-        (&World::of_level(Level(12)).state, 7),
-        (&World::of_level(Level(13)).state, 8),
-        (&World::of_level(Level(14)).state, 9),
-        (&World::of_level(Level(15)).state, 10),
-        (&World::of_level(Level(18)).state, 11),
+        (&old.state, 12),
+        (&released.state, 12),
+        (&World::of_level(Level(8)).state, 12),
+        (&World::of_level(Level(9)).state, 12),
+        (&World::of_level(Level(10)).state, 12),
+        (&World::of_level(Level(12)).state, 12),
+        (&World::of_level(Level(13)).state, 12),
+        (&World::of_level(Level(14)).state, 12),
+        (&World::of_level(Level(15)).state, 12),
+        (&World::of_level(Level(18)).state, 12),
         (&World::of_level(Level(22)).state, 12),
         (&new.state, 13),
     ] {

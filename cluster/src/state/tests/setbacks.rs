@@ -107,10 +107,7 @@ fn a_render_waits_ten_minutes_for_origins_in_all() {
 
 #[test]
 fn waits_for_the_store_and_for_space_show_until_a_retry_succeeds() {
-    for (path, expected) in [
-        (Failure::STORE, Wait::Store),
-        (Failure::NO_SPACE, Wait::Space),
-    ] {
+    for (path, expected) in [("store", Wait::Store), ("storage", Wait::Space)] {
         let mut world = World::planned();
         for _ in 0..20 {
             world.time += 3_600_000;
@@ -131,7 +128,7 @@ fn waits_for_the_store_and_for_space_show_until_a_retry_succeeds() {
 #[test]
 fn a_fault_of_a_node_is_free_while_another_node_is_untried() {
     let full = passing("storage_unavailable", "elements[0].source_url");
-    let lost_gpu = passing("engine_error", Failure::DEVICE);
+    let lost_gpu = passing("engine_error", "gpu");
     // The nodes, and the attempts until the render fails.
     for (kind, failure, nodes, attempts) in [
         (TaskKind::Fetch, &full, 2, 1 + 3),
@@ -165,7 +162,7 @@ fn a_fault_of_a_node_is_free_while_another_node_is_untried() {
 #[test]
 fn a_render_leaves_one_fingerprint() {
     let mut world = World::planned();
-    let leave = passing("engine_error", Failure::FINGERPRINT);
+    let leave = passing("engine_error", "fingerprint");
     fail_on(&mut world, NODE, SEGMENT, &leave);
     assert!(world.job().plan.is_none() && world.job().fingerprint.is_none());
     assert_eq!(

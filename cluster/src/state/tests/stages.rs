@@ -134,11 +134,11 @@ fn lost_outputs_restart_the_stages_a_few_times() {
     for restarts in 0..3 {
         let kind = defer(&mut world, TaskKind::Audio, &[2])[1];
         assert_eq!(world.task(kind).no_cache, restarts > 0);
-        fail(&mut world, kind, Failure::STAGES);
+        fail(&mut world, kind, "stages");
         assert_eq!(world.job().stages, []);
     }
     for _ in 0..3 {
-        fail(&mut world, TaskKind::Audio, Failure::STAGES);
+        fail(&mut world, TaskKind::Audio, "stages");
     }
     assert_eq!(world.job().status, JobStatus::Failed);
     assert_eq!(world.job().error.as_ref().unwrap().path, None);
@@ -149,7 +149,7 @@ fn a_failed_shortcut_is_free_once() {
     let mut world = World::planned();
     let kind = TaskKind::Segment(0);
     for failures in [0, 1] {
-        fail(&mut world, kind, Failure::SHORTCUT);
+        fail(&mut world, kind, "shortcut");
         assert!(world.task(kind).no_cache);
         assert_eq!(world.task(kind).failures, failures);
     }

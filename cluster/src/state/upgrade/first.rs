@@ -123,9 +123,11 @@ mod tests {
     /// A planned job as the first release kept it.
     fn first() -> (First, State) {
         let state = World::planned().state;
-        let second = Second::from(&state);
-        let jobs = second.jobs.iter().map(|(id, job)| {
-            let job = job.clone();
+        let jobs = state.jobs.iter().map(|(id, job)| {
+            let job = crate::state::Job::clone(job);
+            let tasks = job.tasks.into_iter();
+            let tasks =
+                tasks.map(|(kind, task)| (kind, SecondTask::from(Arc::unwrap_or_clone(task))));
             let first = FirstJob {
                 id: job.id,
                 workspace: job.workspace,
@@ -142,7 +144,7 @@ mod tests {
                 generation: job.generation,
                 plan: job.plan,
                 fingerprint: job.fingerprint,
-                tasks: job.tasks,
+                tasks: tasks.collect(),
                 error: job.error,
                 artifact: job.artifact,
                 segment_count: job.segment_count,

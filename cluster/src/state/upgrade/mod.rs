@@ -1,13 +1,17 @@
-//! The state as bytes, for snapshots: written in the shape of its level, so that every build
-//! that supports the level can read it; earlier shapes are read and brought up to date.
+//! What only stored data needs: the formats of snapshots, and the rules that only earlier logs invoke.
+//!
+//! A snapshot is written in the previous release's format until the level rises above that release's.
 
+mod chunks;
 mod extras;
 mod first;
+mod retired;
 mod second;
 
 use std::io::{BufReader, Read, Write};
 
 use self::first::First;
+pub(super) use self::retired::replan_in_place;
 use self::second::Second;
 use super::{Index, State};
 use crate::codec::{self, CodecError};
@@ -42,7 +46,7 @@ const WITH_COUNTED: u8 = 9;
 const WITH_ERASED: u8 = 10;
 /// Encoding version of levels 16 to 18: the same, followed by [`State::tenants`].
 const WITH_TENANTS: u8 = 11;
-/// Encoding version of levels 19 to 22: the same, followed by the jobs' setbacks.
+/// Encoding version of levels 19 to 22, which is also written for lower ones: the same, followed by the jobs' setbacks.
 const WITH_SETBACKS: u8 = 12;
 /// Encoding version from level 23 on: the same, followed by the times at which assets were renewed, and
 /// [`State::has_former_key`].
@@ -72,64 +76,27 @@ pub fn decode(bytes: &[u8]) -> Result<State, CodecError> {
 /// # Errors
 /// When a value in it has no bytes, or `writer` fails.
 pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), CodecError> {
-    match state.level {
-        Level(0) => codec::encode_version_into(&Second::from(state), SECOND, writer),
-        Level(1..=7) => codec::encode_version_into(state, WITH_LEVEL, writer),
-        Level(8) => codec::encode_version_into(&(state, &state.deletions), WITH_DELETIONS, writer),
-        Level(9) => codec::encode_version_into(
-            &(state, &state.deletions, &state.key_roots),
-            WITH_KEY_ROOTS,
-            writer,
-        ),
-        Level(10) => codec::encode_version_into(
-            &(state, &state.deletions, &state.key_roots, &state.library),
-            WITH_LIBRARY,
-            writer,
-        ),
-        Level(11 | 12) => codec::encode_version_into(
-            &(
-                state,
-                &state.deletions,
-                &state.key_roots,
-                &state.library,
-                &state.task_counts,
-            ),
-            WITH_TASK_COUNTS,
-            writer,
-        ),
-        level => {
-            let with_stages = (
-                state,
-                &state.deletions,
-                &state.key_roots,
-                &state.library,
-                &state.task_counts,
-                &state.counters,
-                extras::of(state),
-            );
-            if level < Level::LATE_USAGE {
-                return codec::encode_version_into(&with_stages, WITH_STAGES, writer);
-            }
-            let with_counted = (with_stages, &state.counted);
-            if level < Level::ERASURE {
-                return codec::encode_version_into(&with_counted, WITH_COUNTED, writer);
-            }
-            let with_erased = (with_counted, &state.erased);
-            if level < Level::WORKSPACES {
-                return codec::encode_version_into(&with_erased, WITH_ERASED, writer);
-            }
-            let with_tenants = (with_erased, &state.tenants);
-            if level < Level::FAULTS {
-                return codec::encode_version_into(&with_tenants, WITH_TENANTS, writer);
-            }
-            let with_setbacks = (with_tenants, &state.setbacks);
-            if level < Level::RENEWAL {
-                return codec::encode_version_into(&with_setbacks, WITH_SETBACKS, writer);
-            }
-            let with_renewals = (with_setbacks, extras::renewals(state), state.has_former_key);
-            codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer)
-        }
+    let with_stages = (
+        state,
+        &state.deletions,
+        &state.key_roots,
+        &state.library,
+        &state.task_counts,
+        &state.counters,
+        extras::of(state),
+    );
+    let with_setbacks = (
+        with_stages,
+        &state.counted,
+        &state.erased,
+        &state.tenants,
+        &state.setbacks,
+    );
+    if state.level < Level::RENEWAL {
+        return codec::encode_version_into(&with_setbacks, WITH_SETBACKS, writer);
     }
+    let with_renewals = (with_setbacks, extras::renewals(state), state.has_former_key);
+    codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer)
 }
 
 /// Decodes a state that any build up to this one encoded, in small pieces up to the end of

@@ -1,4 +1,4 @@
-//! The shape of level 0, as builds without levels read and write it.
+//! The shape of level 0, as builds without levels wrote it.
 
 use std::sync::Arc;
 
@@ -99,7 +99,7 @@ struct SecondAttempt {
 impl From<Second> for State {
     fn from(second: Second) -> Self {
         Self {
-            level: Level(0),
+            level: Level::FIRST,
             applied: second.applied,
             now: second.now,
             ran: RanTime(second.now.0),
@@ -144,88 +144,47 @@ impl From<Second> for State {
     }
 }
 
-impl From<&State> for Second {
-    /// Only for a state of level 0, of which nothing is lost.
-    fn from(state: &State) -> Self {
-        Self {
-            applied: state.applied,
-            now: state.now,
-            next_epoch: state.next_epoch,
-            jobs: state
-                .jobs
-                .iter()
-                .map(|(id, job)| (*id, SecondJob::from(Job::clone(job))))
-                .collect(),
-            active: state.active.clone(),
-            idempotency: state.idempotency.clone(),
-            nodes: state.nodes.clone(),
-            assets: state.assets.clone(),
-            open_assets: state.open_assets.clone(),
-            asset_keys: state.asset_keys.clone(),
-            keys: state.keys.clone(),
-            key_digests: state.key_digests.clone(),
-            endpoints: state.endpoints.clone(),
-            secrets: state.secrets.clone(),
-            deliveries: state.deliveries.clone(),
-            due: state.due.clone(),
-            next_ulid: state.next_ulid,
-            usage: state.usage.clone(),
-        }
-    }
-}
-
-/// Both ways between the jobs of level 0 and of now: the same fields but for tasks, running
-/// time, which at level 0 is log time, and findings, which it does not have.
-macro_rules! convert_job {
-    ($from:ident, $to:expr $(, $field:ident: $value:expr)*) => {
-        Self {
-            id: $from.id,
-            kind: $from.kind,
-            workspace: $from.workspace,
-            priority: $from.priority,
-            status: $from.status,
-            sequence: $from.sequence,
-            changed_at: $from.changed_at,
-            request: $from.request,
-            idempotency_key: $from.idempotency_key,
-            submitted_at: $from.submitted_at,
-            $($field: $value,)*
-            started_at: $from.started_at,
-            rendered_at: $from.rendered_at,
-            finished_at: $from.finished_at,
-            generation: $from.generation,
-            plan: $from.plan,
-            fingerprint: $from.fingerprint,
-            tasks: $from
-                .tasks
-                .into_iter()
-                .map(|(kind, task)| (kind, $to(task)))
-                .collect(),
-            error: $from.error,
-            artifact: $from.artifact,
-            segment_count: $from.segment_count,
-            segments_from_cache: $from.segments_from_cache,
-            frames: $from.frames,
-            frames_done: $from.frames_done,
-            assets: $from.assets,
-            waits_on: $from.waits_on,
-            webhook_url: $from.webhook_url,
-            destination: $from.destination,
-            reached: $from.reached,
-            accepted: $from.accepted,
-        }
-    };
-}
-
 impl From<SecondJob> for Job {
+    /// At level 0, running time is log time.
     fn from(old: SecondJob) -> Self {
-        convert_job!(old, |task| Arc::new(Task::from(task)), submitted_ran: RanTime(old.submitted_at.0), findings: None, tally: Tally::default(), stages: Vec::new())
-    }
-}
-
-impl From<Job> for SecondJob {
-    fn from(job: Job) -> Self {
-        convert_job!(job, |task| SecondTask::from(Arc::unwrap_or_clone(task)))
+        let tasks = old.tasks.into_iter();
+        Self {
+            id: old.id,
+            kind: old.kind,
+            workspace: old.workspace,
+            priority: old.priority,
+            status: old.status,
+            sequence: old.sequence,
+            changed_at: old.changed_at,
+            request: old.request,
+            idempotency_key: old.idempotency_key,
+            submitted_at: old.submitted_at,
+            started_at: old.started_at,
+            rendered_at: old.rendered_at,
+            finished_at: old.finished_at,
+            generation: old.generation,
+            plan: old.plan,
+            fingerprint: old.fingerprint,
+            error: old.error,
+            artifact: old.artifact,
+            segment_count: old.segment_count,
+            segments_from_cache: old.segments_from_cache,
+            frames: old.frames,
+            frames_done: old.frames_done,
+            assets: old.assets,
+            waits_on: old.waits_on,
+            webhook_url: old.webhook_url,
+            destination: old.destination,
+            reached: old.reached,
+            accepted: old.accepted,
+            tasks: tasks
+                .map(|(kind, task)| (kind, Arc::new(Task::from(task))))
+                .collect(),
+            submitted_ran: RanTime(old.submitted_at.0),
+            findings: None,
+            tally: Tally::default(),
+            stages: Vec::new(),
+        }
     }
 }
 
@@ -251,26 +210,6 @@ impl From<SecondTask> for Task {
     }
 }
 
-impl From<Task> for SecondTask {
-    fn from(task: Task) -> Self {
-        Self {
-            phase: task.phase,
-            live: task.live.into_iter().map(SecondAttempt::from).collect(),
-            lingering: task.lingering.map(SecondAttempt::from),
-            attempts: task.attempts,
-            failures: task.failures,
-            losses: task.losses,
-            not_before: LogTime(task.not_before.0),
-            history: task
-                .history
-                .into_iter()
-                .map(|(attempt, at, outcome)| (attempt.into(), at, outcome))
-                .collect(),
-            no_cache: task.no_cache,
-        }
-    }
-}
-
 impl From<SecondAttempt> for Attempt {
     fn from(old: SecondAttempt) -> Self {
         Self {
@@ -285,15 +224,41 @@ impl From<SecondAttempt> for Attempt {
     }
 }
 
-impl From<Attempt> for SecondAttempt {
-    fn from(attempt: Attempt) -> Self {
-        Self {
-            epoch: attempt.epoch,
-            number: attempt.number,
-            node: attempt.node,
-            incarnation: attempt.incarnation,
-            generation: attempt.generation,
-            granted_at: attempt.granted_at,
+/// For the test that writes a snapshot of the first release.
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    impl From<Task> for SecondTask {
+        fn from(task: Task) -> Self {
+            Self {
+                phase: task.phase,
+                live: task.live.into_iter().map(SecondAttempt::from).collect(),
+                lingering: task.lingering.map(SecondAttempt::from),
+                attempts: task.attempts,
+                failures: task.failures,
+                losses: task.losses,
+                not_before: LogTime(task.not_before.0),
+                history: task
+                    .history
+                    .into_iter()
+                    .map(|(attempt, at, outcome)| (attempt.into(), at, outcome))
+                    .collect(),
+                no_cache: task.no_cache,
+            }
+        }
+    }
+
+    impl From<Attempt> for SecondAttempt {
+        fn from(attempt: Attempt) -> Self {
+            Self {
+                epoch: attempt.epoch,
+                number: attempt.number,
+                node: attempt.node,
+                incarnation: attempt.incarnation,
+                generation: attempt.generation,
+                granted_at: attempt.granted_at,
+            }
         }
     }
 }

@@ -250,7 +250,7 @@ pub fn validate_remove_background(json: &Json) -> Result<Value, Vec<Violation>> 
     )
 }
 
-/// The `object` with `markup` only if the task's `body` has it: an older node rejects it, and `false` silences a warning.
+/// The `object` with `markup` only if the task's `body` has it, because `false` silences a warning.
 fn with_markup_of(body: &Value, mut object: Value) -> Value {
     if body["markup"].is_boolean() {
         object["markup"] = body["markup"].clone();

@@ -27,7 +27,7 @@ impl Expansion<'_> {
         }
     }
 
-    /// Passes the locale on to counters, case conversion and text shaping. Other compositions omit it, because older nodes reject the field.
+    /// Passes the locale on to counters, case conversion and text shaping. Other compositions omit it, so that stored batches expand as they did.
     pub(super) fn write_locale(&self, composition: &mut Value) {
         if self.locale != DEFAULT_LOCALE && depends_on(&self.locale, composition) {
             composition["locale"] = self.locale.to_string().into();

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use cluster::State;
 use cluster::command::Command;
-use cluster::model::{Arrival, AssetId, AssetKind, JobId, Level, LogIndex, ObjectKey, ObjectRef};
+use cluster::model::{Arrival, AssetId, AssetKind, JobId, LogIndex, ObjectKey, ObjectRef};
 use cluster::state::Deletion;
 use tokio::time::Instant;
 
@@ -120,7 +120,7 @@ impl Sources {
             .retain(|(index, _)| queued.contains_key(index));
         let mut parts = Parts::of(state, &self.deletions.finished);
         let mut remainder = Remainder::default();
-        let downloads = self.purge_files(&parts, state.level, &mut remainder).await;
+        let downloads = self.purge_files(&parts, &mut remainder).await;
         self.purge_erased(state, &mut remainder).await;
         parts.sources.extend(downloads);
         self.purge_sources(&parts, state, mark, &mut remainder)
@@ -162,7 +162,6 @@ impl Sources {
     async fn purge_files(
         &self,
         parts: &Parts,
-        level: Level,
         remainder: &mut Remainder,
     ) -> Vec<(LogIndex, ObjectRef, Option<JobId>)> {
         let sweep = &self.deletions.sweep;
@@ -186,7 +185,7 @@ impl Sources {
             }
         }
         let jobs: Vec<JobId> = parts.workspaces.keys().copied().collect();
-        let work = |job: JobId| purge_render(store, level, &parts.workspaces[&job], job);
+        let work = |job: JobId| purge_render(store, &parts.workspaces[&job], job);
         let purged = sweep.each("purge", jobs.clone(), work).await;
         let list = |job: JobId| downloads_of(store, job);
         let listed = sweep.each("list downloads", jobs, list).await;

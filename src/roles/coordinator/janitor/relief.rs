@@ -249,7 +249,7 @@ mod tests {
     use crate::store::LocalStore;
     use crate::store::fetch::{FetchLimits, Guard};
 
-    /// A join of the job fails: for want of space at `Failure::NO_SPACE`.
+    /// A join of the job fails: for want of space at the path `storage`.
     fn fail_join(state: &mut State, job: JobId, path: &str) {
         let failure = Failure {
             code: "storage_unavailable".to_owned(),
@@ -267,7 +267,7 @@ mod tests {
         render(&mut state, job.0, "w", 400);
         segment(&mut state, job, 1, 400);
         assert!(!has_waiting_join(&state));
-        for (path, is_waiting) in [("elsewhere", false), (Failure::NO_SPACE, true)] {
+        for (path, is_waiting) in [("elsewhere", false), ("storage", true)] {
             fail_join(&mut state, job, path);
             assert_eq!(has_waiting_join(&state), is_waiting, "{path}");
         }
@@ -286,7 +286,7 @@ mod tests {
             render(&mut state, job.0, workspace, bytes);
         }
         segment(&mut state, waits, 1, 10);
-        fail_join(&mut state, waits, Failure::NO_SPACE);
+        fail_join(&mut state, waits, "storage");
         let log = Arc::new(Log::new(state));
         let barrier = Arc::new(Counted::new(log.clone()));
         let memory = directory.path().join("sources.json");

@@ -52,9 +52,9 @@ impl Needs {
         }
     }
 
-    /// Whether `node` can draw it. Nodes of earlier builds give no ID.
-    pub(super) fn admits(&self, node: Option<NodeId>, inventories: &Inventories) -> bool {
-        let meets = |requirement| node.is_some_and(|node| inventories.of(node).meets(requirement));
+    /// Whether `node` can draw it.
+    pub(super) fn admits(&self, node: NodeId, inventories: &Inventories) -> bool {
+        let meets = |requirement| inventories.of(node).meets(requirement);
         self.requirement.as_ref().is_none_or(meets)
     }
 
@@ -66,7 +66,7 @@ impl Needs {
     ) -> Option<NodeId> {
         let capable = loads
             .iter()
-            .filter(|(node, _)| self.admits(Some(**node), inventories));
+            .filter(|(node, _)| self.admits(**node, inventories));
         let ranked = capable.map(|(&node, &load)| {
             let has = inventories.of(node);
             let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((&self.urls, node));

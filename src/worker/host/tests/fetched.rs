@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use actors::ports::{Assignment, LOST_SOURCES, Staged, TaskHost as _, Transferred};
+use actors::ports::{Assignment, Staged, TaskHost as _, Transferred};
 use axum::routing::get;
 use cluster::command::Granted;
 use cluster::model::{
@@ -95,11 +95,11 @@ async fn a_render_is_prepared_from_what_was_fetched_and_nothing_is_asked_for_aga
 
     // Another attempt's fetch is not here; then the source itself is gone.
     let failure = stage(&world, &request, Epoch(99)).await.unwrap_err();
-    assert_eq!(failure.path.as_deref(), Some(LOST_SOURCES));
+    assert_eq!(failure.path.as_deref(), Some("sources"));
     let key = keys::source(digest(&picture()));
     world.store.delete(&key).await.unwrap();
     let failure = stage(&world, &request, EPOCH).await.unwrap_err();
-    assert_eq!(failure.path.as_deref(), Some(LOST_SOURCES));
+    assert_eq!(failure.path.as_deref(), Some("sources"));
     assert!(!failure.permanent);
 }
 

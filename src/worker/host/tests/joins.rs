@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use actors::ports::{Assignment, Staged, TaskHost, damaged_inputs};
+use actors::ports::{Assignment, Staged, TaskHost};
 use cluster::command::Granted;
 use cluster::disk_space::DiskSpace;
 use cluster::model::{
@@ -80,7 +80,7 @@ async fn every_damaged_input_is_blamed_at_once() {
     ];
     let failure = stage(&world, inputs).await.unwrap_err();
     let path = failure.path.as_deref().unwrap();
-    assert_eq!(damaged_inputs(path), Some(vec![1, 3, 5]), "{path}");
+    assert_eq!(path, "inputs[1,3,5]");
     assert!(!failure.permanent);
 }
 

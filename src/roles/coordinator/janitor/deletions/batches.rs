@@ -116,9 +116,7 @@ async fn an_undeletable_output_keeps_neither_the_request_nor_the_downloads() {
     let state = janitor.coordinator.state();
     let parts = Parts::of(&state, &BTreeSet::new());
     let mut remainder = Remainder::default();
-    let downloads = janitor
-        .purge_files(&parts, state.level, &mut remainder)
-        .await;
+    let downloads = janitor.purge_files(&parts, &mut remainder).await;
     assert_eq!(downloads.len(), 1);
     assert_eq!(
         remainder.failed,

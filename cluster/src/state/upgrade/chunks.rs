@@ -1,10 +1,10 @@
-//! Transcription as logs and nodes below level 13 have it. Each chunk that prepare asks for becomes a task, and prepare
+//! Transcription as logs below level 13 have it. Each chunk that prepare asks for becomes a task, and prepare
 //! runs again when all are done. Meanwhile its mark is their list. Readers see the chunks as a stage.
 
 use std::sync::Arc;
 
-use super::job::{Job, Task, TaskPhase, task_mut};
 use crate::model::{ObjectRef, Stage, TaskKind};
+use crate::state::job::{Job, Task, TaskPhase, task_mut};
 
 impl Job {
     /// The transcription tasks, in order.
@@ -22,7 +22,7 @@ impl Job {
     }
 
     /// The chunks that prepare waits for.
-    pub(super) fn speech_stage(&self) -> Option<Stage> {
+    pub(in crate::state) fn speech_stage(&self) -> Option<Stage> {
         let list = self.tasks.get(&TaskKind::Prepare)?.mark()?;
         let (last, _) = self.tasks.get_prev(&TaskKind::Transcribe(u32::MAX))?;
         Some(Stage::transcription(
@@ -31,14 +31,14 @@ impl Job {
         ))
     }
 
-    pub(super) fn drop_chunks(&mut self) {
+    pub(in crate::state) fn drop_chunks(&mut self) {
         let mut chunk = 0;
         while self.tasks.remove(&TaskKind::Transcribe(chunk)).is_some() {
             chunk += 1;
         }
     }
 
-    pub(super) fn add_chunks(&mut self, count: u32) {
+    pub(in crate::state) fn add_chunks(&mut self, count: u32) {
         let first = u32::try_from(self.chunks().count()).unwrap_or(u32::MAX);
         for chunk in first..first.saturating_add(count) {
             self.tasks.insert(
@@ -49,7 +49,7 @@ impl Job {
     }
 
     /// Opens prepare again if no chunk is left.
-    pub(super) fn resume_prepare(&mut self) {
+    pub(in crate::state) fn resume_prepare(&mut self) {
         if self.chunks().all(Task::is_done)
             && let Some(prepare) = task_mut(&mut self.tasks, TaskKind::Prepare)
         {
