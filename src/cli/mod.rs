@@ -446,9 +446,10 @@ fn start_logging(log: &crate::settings::Log) -> anyhow::Result<()> {
     Ok(start_logging(format, &log.filter)?)
 }
 
-/// The bytes of `file`, or of standard input for `-`.
+/// The text of the JSON `file`, or of standard input for `-`, as UTF-8.
 fn read(file: &std::path::Path) -> anyhow::Result<Vec<u8>> {
     use anyhow::Context;
+    use framelane_model::charset::{TextFile, UTF_8};
     use std::io::Read;
     let mut bytes = Vec::new();
     if file.as_os_str() == "-" {
@@ -459,23 +460,10 @@ fn read(file: &std::path::Path) -> anyhow::Result<Vec<u8>> {
         bytes =
             std::fs::read(file).with_context(|| format!("failed to read `{}`", file.display()))?;
     }
-    let is_plain = str::from_utf8(&bytes)
-        .is_ok_and(|text| !text.starts_with('\u{feff}') && !text.contains(['\0', '\x1a']));
-    // Windows tools write UTF-16, a byte order mark or the ANSI code page.
-    let decoded = (!is_plain).then(|| framelane_model::charset::decode(&bytes));
-    match decoded
-        .flatten()
-        .filter(|decoded| decoded.damaged_line.is_none())
-    {
-        Some(decoded) => {
-            if let Some(encoding) = decoded.guessed {
-                errln!(
-                    "warning: `{}` is not UTF-8 and was read as {encoding}",
-                    file.display()
-                );
-            }
-            Ok(decoded.text.into_bytes())
-        }
-        None => Ok(bytes),
+    let advice = || format!("failed to read `{}`; save it as UTF-8", file.display());
+    let decoded = TextFile::read(&bytes, Some(UTF_8)).with_context(advice)?;
+    match decoded.damaged_line {
+        Some(line) => Err(anyhow::anyhow!("line {line} has invalid bytes").context(advice())),
+        None => Ok(decoded.text.into_bytes()),
     }
 }

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use framelane_model::charset;
+use framelane_model::charset::{self, TextFile};
 use framelane_model::timeline::{MediaInfo, Notice};
 use framelane_types::SizeLimit;
 use image::{ImageBuffer, ImageReader, Rgb};
@@ -70,8 +70,10 @@ fn parse(bytes: &[u8], notices: &mut Vec<Notice>) -> Result<Table, RenderError> 
     if is_image {
         return picture(bytes);
     }
-    let decoded = charset::decode(bytes).ok_or_else(|| {
-        refused("expected a .cube file or an image (PNG, TIFF, BMP, JPEG or WebP)")
+    let decoded = TextFile::read(bytes, Some(charset::UTF_8)).map_err(|error| {
+        refused(format!(
+            "expected a .cube file or an image (PNG, TIFF, BMP, JPEG or WebP), but {error}"
+        ))
     })?;
     cube::parse(&decoded.text, notices)
 }
@@ -273,7 +275,8 @@ mod tests {
     #[test]
     fn other_spellings_of_a_cube_file_give_the_same_lut() {
         let clean = "LUT_1D_SIZE 2\n0 0 0\n1 0.2 1\n";
-        let wide: Vec<u8> = clean.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let marked = format!("\u{feff}{clean}");
+        let wide: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [
             &wide[..],
             b"# \xa9 Caf\xe9\rlut_1d_size\t2\r0 0 0# black\r1 0.2 1\r\x1a",

@@ -6,11 +6,12 @@ use std::cell::Cell;
 use std::fmt;
 use std::sync::Arc;
 
-use encoding_rs::{Encoding, UTF_8};
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
 use super::{Dialect, Named};
+
+use crate::charset;
 
 /// How many arrays and objects may lie within one another.
 pub const MAX_DEPTH: usize = 64;
@@ -60,12 +61,13 @@ impl Json {
         max_memory: usize,
         on_row: Option<&dyn Fn(Value)>,
     ) -> Result<Self, ParseError> {
-        let utf16 = Encoding::for_bom(bytes).filter(|(encoding, _)| *encoding != UTF_8);
-        let decoded = utf16.and_then(|(encoding, mark)| {
-            encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark..])
-        });
-        let bytes = decoded.as_deref().map_or(bytes, str::as_bytes);
-        let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
+        let (text, _, has_errors) = charset::decode(bytes, Some(charset::UTF_8));
+        // The parser finds the invalid bytes, and names their place.
+        let bytes = if has_errors {
+            bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes)
+        } else {
+            text.as_bytes()
+        };
         let mut deserializer = serde_json::Deserializer::from_slice(bytes);
         let memory = Cell::new(0);
         let strict = Strict {

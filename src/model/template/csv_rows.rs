@@ -25,7 +25,7 @@ use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
 use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values, is_workbook};
-use crate::charset;
+use crate::charset::TextFile;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
 /// What the records below a header stand for.
@@ -401,15 +401,13 @@ pub(super) fn decode(
     if is_workbook(bytes) {
         return Err("the file is a workbook, not CSV text: convert it with POST /v1/workbooks/csv, or export it as CSV".to_owned());
     }
-    let decoded = match charset {
-        Some(label) => {
-            let encoding = encoding_rs::Encoding::for_label(label.as_bytes())
-                .ok_or_else(|| format!("unknown charset {label:?}"))?;
-            charset::decode_as(bytes, encoding, false)
-        }
-        None => charset::decode(bytes),
-    };
-    let decoded = decoded.ok_or("the file is not CSV text: export the spreadsheet as CSV")?;
+    let declared = charset.map(|label| {
+        encoding_rs::Encoding::for_label(label.as_bytes())
+            .ok_or_else(|| format!("unknown charset {label:?}"))
+    });
+    let decoded = TextFile::read(bytes, declared.transpose()?).map_err(|error| {
+        format!("{error}, not CSV text: export the spreadsheet as CSV in UTF-8")
+    })?;
     let start = format!("{:.16}", decoded.text.trim_start()).to_ascii_lowercase();
     if ["<?xml", "<rss", "<feed ", "<!doctype", "<html"]
         .iter()
@@ -432,10 +430,7 @@ pub(super) fn decode(
         )
     };
     // Unlike a subtitle file, a few names are too little evidence for the default code page.
-    let is_legacy = charset.is_none() && str::from_utf8(bytes).is_err() && !bytes.contains(&0);
-    let guessed = decoded
-        .guessed
-        .or(is_legacy.then(|| encoding_rs::WINDOWS_1252.name()));
+    let guessed = decoded.guessed.map(encoding_rs::Encoding::name);
     Ok((
         decoded.text + "\n\0",
         guessed.map(warning).into_iter().collect(),

@@ -10,7 +10,7 @@ use framelane_types::{SizeLimit, file_kind};
 use serde::{Deserialize, Serialize};
 
 use super::{MediaInfo, Notice};
-use crate::charset;
+use crate::charset::TextFile;
 use crate::composition::WarningCode;
 
 /// Bytes of the largest file that is read.
@@ -65,7 +65,7 @@ pub struct Piece {
 pub enum CaptionsError {
     /// It is not text.
     #[error(
-        "invalid caption file encoding: found binary data; save it as SRT, WebVTT or ASS in UTF-8"
+        "invalid caption file encoding: found binary data, or UTF-16 without a byte order mark; save it as SRT, WebVTT or ASS in UTF-8"
     )]
     Encoding,
     /// A time cannot be read.
@@ -100,7 +100,7 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
     if bytes.len() > MAX_BYTES {
         return Err(CaptionsError::Size(MAX_BYTES));
     }
-    let decoded = charset::decode(bytes).ok_or(CaptionsError::Encoding)?;
+    let decoded = TextFile::read(bytes, None).map_err(|_| CaptionsError::Encoding)?;
     if file_kind::is_page(&decoded.text.to_ascii_lowercase()) {
         return Err(CaptionsError::Empty);
     }
@@ -133,7 +133,7 @@ pub fn probe(bytes: &[u8]) -> Result<MediaInfo, CaptionsError> {
             format!("caption file, line {line}{more}: {defect}"),
         );
     }
-    if let Some(name) = decoded.guessed {
+    if let Some(name) = decoded.uncertain_encoding() {
         notice(
             WarningCode::FormatAssumed,
             format!(

@@ -30,7 +30,7 @@ use crate::pixels::rgba_frame;
 use crate::text::TextEngine;
 use context::Context;
 use framelane_media::Frame;
-use framelane_model::charset;
+use framelane_model::charset::TextFile;
 use framelane_model::composition::WarningCode;
 use framelane_model::timeline::Notice;
 use framelane_types::file_kind;
@@ -141,11 +141,9 @@ fn decode(bytes: &[u8], context: &Context<'_>) -> Result<String, RenderError> {
             .nth(1)?;
         Encoding::for_label(label.as_bytes()).filter(|one| one.output_encoding() != UTF_8)
     };
-    if let Some(encoding) = declared().filter(|_| str::from_utf8(bytes).is_err()) {
-        return Ok(encoding.decode(bytes).0.into_owned());
-    }
-    let decoded = charset::decode(bytes).ok_or_else(|| invalid("the file is not text"))?;
-    if (decoded.guessed.is_some() || decoded.damaged_line.is_some())
+    let declared = declared().filter(|_| str::from_utf8(bytes).is_err());
+    let decoded = TextFile::read(bytes, declared).map_err(invalid)?;
+    if (decoded.uncertain_encoding().is_some() || decoded.damaged_line.is_some())
         && decoded.text.contains("<text")
     {
         context.warn(

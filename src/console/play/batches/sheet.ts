@@ -22,15 +22,13 @@ export interface Sheet {
   withInserted: (insertions: { at: number; to?: number; text: string }[]) => File;
 }
 
-/** Returns nothing for a legacy code page. */
-export function decodeUnicode(bytes: Uint8Array): string | undefined {
-  let encoding = "utf-8";
-  if ((bytes[0] === 0xff && bytes[1] === 0xfe) || bytes[1] === 0) encoding = "utf-16le";
-  if ((bytes[0] === 0xfe && bytes[1] === 0xff) || bytes[0] === 0) encoding = "utf-16be";
+/** Decodes UTF-8, or UTF-16 with a byte order mark. Anything else has one character for each byte. */
+export function decode(bytes: Uint8Array): { text: string; isUnicode: boolean } {
+  const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.subarray(0, 2).join()];
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return { text: new TextDecoder(encoding, { fatal: true }).decode(bytes), isUnicode: true };
   } catch {
-    return undefined;
+    return { text: new TextDecoder("windows-1252").decode(bytes), isUnicode: false };
   }
 }
 
@@ -95,9 +93,7 @@ export function filledBy(headers: string[], variables: Record<string, Variable |
 /** As on the server, the header and its delimiter are those that name the most variables. */
 export async function readSheet(file: File, variables: Record<string, Variable>): Promise<Sheet> {
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const unicode = decodeUnicode(bytes);
-  // This has one character per byte. The bytes stay as they are, and the server detects their code page.
-  const text = unicode ?? new TextDecoder("windows-1252").decode(bytes);
+  const { text, isUnicode } = decode(bytes);
   const known = typesByHeader(variables);
   const declared = /^"?sep=([^\\\]])/i.exec(text)?.[1];
   const candidates = [...(declared ?? ",;\t")].flatMap((delimiter) =>
@@ -119,7 +115,8 @@ export async function readSheet(file: File, variables: Record<string, Variable>)
     rows: recordsOf(text, delimiter).slice(index + 1),
     withInserted(insertions) {
       if (!insertions.length) return file;
-      const content = unicode ?? bytes;
+      // The bytes of a code page stay as they are, and the server detects it.
+      const content = isUnicode ? text : bytes;
       const ends = insertions.map(({ at, to = at }) => to);
       const parts = insertions.flatMap(({ at, text }, index) => [content.slice(ends[index - 1], at), text]);
       return new File([...parts, content.slice(ends.at(-1))], file.name);

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Alert, Dialog } from "../../shared/components";
 import { useAction } from "../../shared/hooks";
-import { decodeUnicode } from "../batches/sheet";
+import { decode } from "../batches/sheet";
 import { asText } from "../document/composition";
 import { enteredAt, setValue } from "../inspector/variables";
 import { run } from "../state/dispatch";
@@ -25,9 +25,8 @@ export function CueEditor({ path }: { path: string }): JSX.Element {
   const [cues, setCues] = useState("");
   const action = useAction();
   async function load(): Promise<void> {
-    const text = decodeUnicode(new Uint8Array(await contentOf(url)));
-    if (text === undefined)
-      throw new Error("The file is not in Unicode. Correct it in another editor, and add it again.");
+    const { text, isUnicode } = decode(new Uint8Array(await contentOf(url)));
+    if (!isUnicode) throw new Error("The file is not in Unicode. Correct it in another editor, and add it again.");
     setCues(text);
   }
   async function apply(): Promise<void> {

@@ -3,7 +3,7 @@ import { signal } from "@preact/signals";
 import { visit } from "jsonc-parser";
 import { type Upload, asApiError } from "../../shared/api";
 import { type Mapping, type Rows, finderOf, isCsv, splitPath, withMedia } from "../batches/rows";
-import { decodeUnicode } from "../batches/sheet";
+import { decode } from "../batches/sheet";
 import type { Command, Context } from "../commands/command";
 import { isLogo, withFile, withInset, withSource, withTypeFor } from "../commands/files";
 import { withFontFor } from "../commands/fonts";
@@ -207,7 +207,7 @@ async function addMedia(files: File[], target: Target): Promise<void> {
 async function openJson(file: File): Promise<void> {
   if (file.size > MAX_JSON_BYTES) throw new Error(`${file.name} is too large for a composition.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const content = (decodeUnicode(bytes) ?? new TextDecoder("windows-1252").decode(bytes)).replace(/\r\n?/g, "\n");
+  const content = decode(bytes).text.replace(/\r\n?/g, "\n");
   if (/^\s*(\[|$)/.test(content))
     throw new Error(`${file.name} is no composition, which is a JSON object. Rows need a CSV file.`);
   const inner = compositionOf(content)?.render_request;

@@ -155,11 +155,10 @@ fn encodings_and_line_ends_do_not_change_the_cues() {
             let file = format!("{header}\n{TIMING}\n{text}\n\n2\n{TIMING}\nb\n\x1a")
                 .replace('\n', line_end);
             let mut files = vec![encoding_rs::WINDOWS_1252.encode(&file).0.into_owned()];
-            for file in [format!("\u{feff}{file}"), file] {
-                files.push(file.encode_utf16().flat_map(u16::to_le_bytes).collect());
-                files.push(file.encode_utf16().flat_map(u16::to_be_bytes).collect());
-                files.push(file.into_bytes());
-            }
+            let marked = format!("\u{feff}{file}");
+            files.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
+            files.push(marked.encode_utf16().flat_map(u16::to_be_bytes).collect());
+            files.extend([marked.into_bytes(), file.into_bytes()]);
             for bytes in files {
                 let info = probe(&bytes).unwrap();
                 assert_eq!((&*info.cues[0].pieces[0].text, info.cues.len()), (text, 2));
