@@ -151,7 +151,6 @@ pub struct Render {
     /// Long audio is mixed, and AAC encoded, in chunks on several slots.
     pub parallel_audio: bool,
     /// Files of uploads and imports looked at, at once: beside `slots`.
-    #[serde(alias = "transfer_slots")]
     pub probe_slots: u32,
     /// One more worker, started on demand, for a workspace that holds no slot.
     pub overflow_slot: bool,

@@ -21,19 +21,9 @@ use crate::worker::program::OWN;
 use crate::worker::sandbox::{self, SandboxLayer};
 use workers::Workers;
 
-/// Scripts select findings by `what`, so `--json` keeps the released values.
-fn stable_name<S: serde::Serializer>(label: &str, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(match label {
-        "video codecs" => "codecs of pictures",
-        "audio codecs" => "codecs of sound",
-        other => other,
-    })
-}
-
 /// One thing that was looked at.
 #[derive(Debug, Serialize)]
 struct Finding {
-    #[serde(serialize_with = "stable_name")]
     what: &'static str,
     ok: bool,
     /// Not here, and not needed either.

@@ -331,9 +331,8 @@ impl Place {
     }
 }
 
-/// An older server omits both fields, and its keys are unrestricted.
 fn restriction_columns(key: &Value) -> String {
-    let scope = key["scope"].as_str().unwrap_or("full");
+    let scope = key["scope"].as_str().unwrap_or_default();
     let expiry = key["expires_at"].as_str().unwrap_or("never");
     format!("scope={scope:<5} expires={expiry}")
 }

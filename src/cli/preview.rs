@@ -48,23 +48,16 @@ pub(super) fn run(
         .run(SpeechUse::of(&body), async |api| {
             let body =
                 super::local_files::upload(api, file, serde_json::to_vec(&body)?, false).await?;
-            let response = api
-                .send(api.post("/v1/preview", body).header("accept", accept))
+            let mut preview = api
+                .json(api.post("/v1/preview", body).header("accept", accept))
                 .await?;
-            let mut image = response.bytes().await?.to_vec();
-            // An older server responds with the image alone.
-            if let Ok(mut preview) = serde_json::from_slice::<Value>(&image) {
-                locate_warnings(&mut preview, expanded.as_ref());
-                add_warnings(&mut preview, expanded.as_ref());
-                for warning in preview["warnings"].as_array().into_iter().flatten() {
-                    errln!("warning: {}", describe(warning));
-                }
-                image = STANDARD.decode(
-                    preview["image"]
-                        .as_str()
-                        .context("the response has no image")?,
-                )?;
+            locate_warnings(&mut preview, expanded.as_ref());
+            add_warnings(&mut preview, expanded.as_ref());
+            for warning in preview["warnings"].as_array().into_iter().flatten() {
+                errln!("warning: {}", describe(warning));
             }
+            let image = preview["image"].as_str();
+            let image = STANDARD.decode(image.context("the response has no image")?)?;
             super::render::create(output)
                 .and_then(|mut file| file.write_all(&image))
                 .with_context(|| format!("failed to write `{}`", output.display()))?;

@@ -69,7 +69,7 @@ pub(super) fn run(call: &SpeakCall) -> anyhow::Result<ExitCode> {
         "text": text.trim_start_matches('\u{feff}'), "voice": call.voice, "provider": call.provider, "rate": call.rate,
         "pronunciations": pronunciations,
     });
-    // An older server rejects the field.
+    // A stated `false` would silence a warning.
     if call.markup {
         body["markup"] = true.into();
     }

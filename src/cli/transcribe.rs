@@ -58,10 +58,10 @@ pub(super) fn run(call: &TranscribeCall) -> anyhow::Result<ExitCode> {
         };
         let mut body =
             json!({"source_url": url, "language": call.language, "word_boost": call.word_boost});
-        // An older server rejects these fields.
         if let Some(script) = &script {
             body["script"] = script.trim_start_matches('\u{feff}').into();
         }
+        // A stated `false` would silence a warning.
         if call.markup {
             body["markup"] = true.into();
         }

@@ -80,14 +80,7 @@ pub(crate) fn section(name: &str) -> anyhow::Result<String> {
         .next()
         .unwrap_or_default()
         .replace("README", "composition");
-    // Released names of examples that a template has replaced.
-    let key = match key.as_str() {
-        "examples/bar-chart" => "examples/chart",
-        "examples/listing" => "examples/property-listing",
-        "examples/talking-clip" => "examples/podcast-clip",
-        key => key,
-    };
-    let Some(page) = sections().remove(key) else {
+    let Some(page) = sections().remove(key.as_str()) else {
         anyhow::bail!("unknown section {name:?}; expected one of {}", index());
     };
     let lines = page
@@ -121,11 +114,9 @@ mod tests {
             "speech",
             "errors",
             "examples/audiogram",
-            "examples/bar-chart",
             "examples/demo",
             "examples/gif",
             "examples/green-screen",
-            "examples/listing",
             "examples/lower-third",
             "examples/lut",
             "examples/narrated-slideshow",
@@ -134,7 +125,6 @@ mod tests {
             "examples/quiz",
             "examples/screen-demo",
             "examples/slideshow",
-            "examples/talking-clip",
             "examples/title",
             "examples/vertical",
             "examples/year-in-review",

@@ -232,13 +232,12 @@ impl Input {
             .iter()
             .map(|index| replaced(&self.outputs[*index].values))
             .collect();
-        let mut body =
-            json!({"render_request": request, "values": replaced(&self.values), "rows": rows});
-        // Older servers reject the field.
-        if self.numbers_duplicates {
-            body["number_duplicates"] = true.into();
-        }
-        body
+        json!({
+            "render_request": request,
+            "values": replaced(&self.values),
+            "rows": rows,
+            "number_duplicates": self.numbers_duplicates,
+        })
     }
 
     /// The request for one row by itself: the template, with the values that the row has in a batch.

@@ -21,10 +21,7 @@ pub(super) async fn validate(api: &Api, input: &mut Input, call: &BatchCall) -> 
     let sent = input.valid_rows();
     let mut body = input.body(&sent, &BTreeMap::new());
     body["dry_run"] = true.into();
-    // Older servers reject the field.
-    if call.skip_invalid {
-        body["skip_invalid"] = true.into();
-    }
+    body["skip_invalid"] = call.skip_invalid.into();
     let result = api
         .json(api.post("/v1/batches", serde_json::to_vec(&body)?))
         .await?;
@@ -73,13 +70,9 @@ fn items(array: &Value) -> impl Iterator<Item = &Value> {
 
 /// The position, among the rows that were sent, of the row that a finding's message names.
 fn other_row(finding: &Value) -> Option<usize> {
-    if let Ok(number) = usize::deserialize(&finding["other_row"]) {
-        return number.checked_sub(1);
-    }
-    // Servers up to 0.1.4 lack the field. Only these two of their messages name a row: a template may have a list `rows`.
-    let message = finding["message"].as_str()?;
-    let (before, name) = message.split_at(message.find("rows[")?);
-    row_index(name).filter(|_| before == "first in " || before.ends_with("is also that of "))
+    usize::deserialize(&finding["other_row"])
+        .ok()?
+        .checked_sub(1)
 }
 
 /// A finding of the server in terms of the input's rows. `sent` has the index in the input of each row that was sent.
@@ -107,30 +100,4 @@ fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
         }
     }
     result
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_other_row_is_the_field_or_in_an_older_servers_message() {
-        for (finding, expected) in [
-            (
-                json!({"message": "rows[0] has this name", "other_row": 3}),
-                Some(2),
-            ),
-            (
-                json!({"message": "first in rows[4]: rows[0] is empty"}),
-                Some(4),
-            ),
-            (
-                json!({"message": "\"a.png\" is also that of rows[7]; use"}),
-                Some(7),
-            ),
-            (json!({"message": "values.rows[1] is empty"}), None),
-        ] {
-            assert_eq!(other_row(&finding), expected, "{finding}");
-        }
-    }
 }

@@ -18,8 +18,7 @@ pub(super) fn warn_if_empty(name: &str, server: &AdminCall) {
 }
 
 fn warning(name: &str, workspaces: &[Value]) -> Option<String> {
-    // An older server omits `has_data`.
-    let has_data = |workspace: &Value| workspace["has_data"] != false;
+    let has_data = |workspace: &Value| workspace["has_data"] == true;
     let own = workspaces
         .iter()
         .find(|workspace| workspace["name"] == name);
@@ -64,12 +63,10 @@ mod tests {
             json!({"name": "films-eu", "status": "active", "has_data": true}),
             json!({"name": "films", "status": "active", "has_data": true}),
             json!({"name": "flims", "status": "suspended", "has_data": false}),
-            json!({"name": "of-older-server", "status": "active"}),
         ];
         for (name, remedy) in [
             ("films", None),
             ("ads", None),
-            ("of-older-server", None),
             ("flims", Some("did you mean `films`?")),
             ("film", Some("did you mean `films` or `films-eu`?")),
             (

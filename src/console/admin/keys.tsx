@@ -41,8 +41,7 @@ export function Keys(): JSX.Element {
   function create(event: JSX.TargetedSubmitEvent<HTMLFormElement>): void {
     event.preventDefault();
     const fields = Object.fromEntries(new FormData(event.currentTarget));
-    // Defaults are omitted, because an older edge rejects these fields.
-    if (!isFirst && scope !== "full") fields.scope = scope;
+    if (!isFirst) fields.scope = scope;
     if (!isFirst && days > 0) fields.expires_at = new Date(Date.now() + days * DAY_MS).toISOString();
     action.run(async () => {
       const { key } = await request<{ key: string }>("POST", "admin/v1/keys", { ...fields, admin });
@@ -51,7 +50,10 @@ export function Keys(): JSX.Element {
     });
   }
   function revoke({ id, hint }: Key): void {
-    const effect = keys.data?.data.length === 1 ? "It is the last key, and the server stays closed without it." : "Its users lose access immediately.";
+    const effect =
+      keys.data?.data.length === 1
+        ? "It is the last key, and the server stays closed without it."
+        : "Its users lose access immediately.";
     if (confirm(`Revoke ${hint}? ${effect}`)) action.run(() => request("DELETE", `admin/v1/keys/${id}`));
   }
   return (

@@ -153,22 +153,15 @@ test("a drag that can move nothing says why", async ({ page }) => {
   await expect(page.getByText("“Title” cannot move sideways, because its Keyframes set its position.")).toBeVisible();
 });
 
-test("stored work opens: that of 0.1.2, and format 1", async ({ page }) => {
+test("stored work of format 1 opens", async ({ page }) => {
   const text = JSON.stringify({ variables: { name: { type: "text" } }, ...title() });
   const id = 'unsaved:1:["/play","default"]:a';
   const work = { origin: { base: "" }, text, entered: { name: "Ana" } };
-  for (const [storage, items] of [
-    ["sessionStorage", { draft: text, entered: '{"name":"Ana"}' }],
-    ["localStorage", { [id]: JSON.stringify({ id, changedAt: "2027-01-01T00:00:00.000Z", work }), [`${id}b`]: "{" }],
-  ]) {
-    await page.goto("/admin");
-    await page.evaluate(
-      ([storage, items]) => void (localStorage.clear(), Object.assign(window[storage], items)),
-      [storage, items],
-    );
-    await page.goto("/play");
-    await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Ana");
-  }
+  const items = { [id]: JSON.stringify({ id, changedAt: "2027-01-01T00:00:00.000Z", work }), [`${id}b`]: "{" };
+  await page.goto("/admin");
+  await page.evaluate((items) => void (localStorage.clear(), Object.assign(localStorage, items)), items);
+  await page.goto("/play");
+  await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Ana");
 });
 
 test("two tabs keep their own unsaved work, and a full storage is reported", async ({ page, context }) => {

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use std::{fs, io};
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures::StreamExt as _;
@@ -280,12 +280,6 @@ fn rejected(index: usize, error: anyhow::Error) -> anyhow::Result<Proof> {
     if !is_of_row || problems.is_empty() {
         return Err(error);
     }
-    ensure!(
-        problems
-            .iter()
-            .all(|problem| problem.path.as_deref() != Some("proof")),
-        "the server does not support --proof; upgrade it"
-    );
     Ok(Proof {
         index,
         duration: None,

@@ -47,8 +47,7 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
     return { ...row, findings, image: imageOf(preview), video };
   } catch (error) {
     const { code, details, message } = asApiError(error);
-    // An older server rejects the field `proof`, whatever the row has.
-    const isRejected = ROW_ERRORS.includes(code) && details.length > 0 && details.every(({ path }) => path !== "proof");
+    const isRejected = ROW_ERRORS.includes(code) && details.length > 0;
     const problems = isRejected ? details : [{ code: REQUEST_FAILED, message }];
     return { ...row, findings: problems.map((problem) => ({ ...problem, severity: "failure" })) };
   }

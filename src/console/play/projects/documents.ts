@@ -109,15 +109,12 @@ export async function openProject(id: string): Promise<void> {
   else open(await fetchProject(id));
 }
 
-/** The composition of the console's "Open in playground", or what 0.1.2 kept for this tab. */
+/** The composition of the console's "Open in playground". */
 function handedOver(): unsaved.Work | undefined {
-  const origin = { base: "" };
   const linked = location.hash.slice(1);
-  if (linked)
-    return { origin, text: JSON.stringify(JSON.parse(decodeURIComponent(linked), typeFirst), null, 2), entered: {} };
-  const text = sessionStorage.getItem("draft");
-  sessionStorage.removeItem("draft");
-  return text ? { origin, text, entered: compositionOf(sessionStorage.getItem("entered") ?? "") ?? {} } : undefined;
+  if (!linked) return undefined;
+  const text = JSON.stringify(JSON.parse(decodeURIComponent(linked), typeFirst), null, 2);
+  return { origin: { base: "" }, text, entered: {} };
 }
 
 /** Shows the document of the history's current entry. Only a project's URL in a new tab needs the server. */
