@@ -75,6 +75,48 @@ fn an_effect_equals_one_with_its_current_intensity() {
     }
 }
 
+#[test]
+fn tracking_and_stroke_width_equal_constants_with_their_current_values() {
+    let text = json!({"type": "text", "text": "WIDE", "duration": 2, "font_size": 36, "stroke_color": "red"});
+    let ring = json!({"type": "shape", "shape": "ellipse", "duration": 2, "width": 60, "height": 60, "fill": "none", "stroke": "red"});
+    for (element, field, to) in [
+        (
+            with(text.clone(), &json!({"stroke_width": 0.05})),
+            "tracking",
+            16.0,
+        ),
+        (text, "stroke_width", 0.25),
+        (ring, "stroke_width", 24.0),
+    ] {
+        let one = |fields: Value| canvas(&[with(element.clone(), &fields)]);
+        let animated = one(json!({"keyframes": {field: ramp(0, to)}}));
+        let [early, late] = [(5, 0.25), (15, 0.75)].map(|(index, progress)| {
+            let constant = frame(&one(json!({field: to * progress})), index);
+            assert!(
+                frame(&animated, index).bytes == constant.bytes,
+                "{field} in frame {index}"
+            );
+            constant.bytes
+        });
+        assert!(early != late, "{field}");
+    }
+}
+
+#[test]
+fn an_automatic_width_fits_the_largest_tracking_and_an_easing_never_passes_it() {
+    let title = |fields: Value| {
+        let text = json!({"type": "text", "text": "A B C", "duration": 2, "font_size": 24, "width": "auto", "background": true});
+        canvas(&[with(text, &fields)])
+    };
+    let keys = json!([{"time": 0, "value": 0}, {"time": 1, "value": 20, "easing": "back_out"}]);
+    let animated = title(json!({"keyframes": {"tracking": keys}}));
+    for index in [7, 15] {
+        assert!(
+            frame(&animated, index).bytes == frame(&title(json!({"tracking": 20})), index).bytes
+        );
+    }
+}
+
 fn counter(fields: &Value) -> Value {
     let counter = json!({"suffix": "%", "keyframes": {"value": [
         {"time": 0, "value": 0}, {"time": 1, "value": 800, "easing": "back_out"}, {"time": "100%", "value": -200}]}});
@@ -111,6 +153,18 @@ fn bad_keyframes_are_rejected_by_their_path() {
         (
             text(json!({"backdrop_blur": ramp(0, 5)})),
             "keyframes.backdrop_blur",
+        ),
+        (
+            text(json!({"tracking": ramp(0, 1001)})),
+            "keyframes.tracking[1].value",
+        ),
+        (
+            text(json!({"stroke_width": ramp(0, 11)})),
+            "keyframes.stroke_width[1].value",
+        ),
+        (
+            text(json!({"stroke_width": ramp("1vw", 1)})),
+            "keyframes.stroke_width[0].value",
         ),
     ] {
         let violations = validate(

@@ -2,7 +2,7 @@
 
 use super::{
     Element, ElementKind, Fill, Keyframe, Length, PictureLook, Rgba, SceneElement, Shape, Size,
-    TextStyle, Visual,
+    TextStyle, Visual, Waveform,
 };
 
 /// A time in an element, with the lengths that percentages refer to.
@@ -13,9 +13,35 @@ pub(crate) struct Sample {
     pub(crate) canvas: (f64, f64),
     /// That of its box. `None`: it is not known yet, because it depends on other keyframes.
     pub(crate) shorter_side: Option<f64>,
+    /// Whether it is no time, but stands for the largest extent at any time.
+    pub(crate) is_envelope: bool,
 }
 
 impl Sample {
+    pub(super) const ENVELOPE: Self = Self {
+        is_envelope: true,
+        ..Self::at(0.0, (0.0, 0.0))
+    };
+
+    pub(crate) const fn at(seconds: f64, canvas: (f64, f64)) -> Self {
+        Self {
+            seconds,
+            canvas,
+            shorter_side: None,
+            is_envelope: false,
+        }
+    }
+
+    /// It stays between its smallest and largest keyframe, because the layout has no room for an overshoot.
+    pub(super) fn extent(&self, keys: &[Keyframe<f64>]) -> Option<f64> {
+        let values = || keys.iter().map(|key| key.value);
+        let largest = values().reduce(f64::max)?;
+        if self.is_envelope {
+            return Some(largest);
+        }
+        self.within(keys, values().reduce(f64::min)?, largest)
+    }
+
     pub(crate) fn number(&self, keys: &[Keyframe<f64>]) -> Option<f64> {
         Keyframe::interpolate(keys, self.seconds, |value| value)
     }
@@ -91,6 +117,10 @@ pub(crate) trait Animated {
     fn scene(&mut self) -> Option<&mut SceneElement> {
         None
     }
+
+    fn waveform(&mut self) -> Option<&mut Waveform> {
+        None
+    }
 }
 
 impl Animated for Visual {
@@ -125,6 +155,13 @@ impl Animated for Element {
     fn scene(&mut self) -> Option<&mut SceneElement> {
         match &mut self.kind {
             ElementKind::Scene(scene) => Some(scene),
+            _ => None,
+        }
+    }
+
+    fn waveform(&mut self) -> Option<&mut Waveform> {
+        match &mut self.kind {
+            ElementKind::Waveform(waveform) => Some(waveform),
             _ => None,
         }
     }

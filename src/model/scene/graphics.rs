@@ -94,6 +94,8 @@ pub struct TextOverrides {
     pub(crate) text_color: Rgba,
     pub(crate) stroke_color: Option<Rgba>,
     pub(crate) background_color: Option<Rgba>,
+    /// The bits of `tracking` and `stroke_width`.
+    pub(crate) extent: [u64; 2],
     #[serde(default)]
     pub(crate) baseline_grid: Option<BaselineGrid>,
 }
@@ -132,6 +134,7 @@ impl TextOverrides {
             text_color: style.text_color,
             stroke_color: style.stroke_color,
             background_color: style.background_color,
+            extent: [style.tracking, style.stroke_width].map(f64::to_bits),
             baseline_grid: None,
         }
     }
@@ -146,7 +149,10 @@ impl TextOverrides {
         let Some(overrides) = overrides else {
             return Cow::Borrowed(style);
         };
+        let [tracking, stroke_width] = overrides.extent.map(f64::from_bits);
         Cow::Owned(TextStyle {
+            tracking,
+            stroke_width,
             text: overrides.text.clone().or_else(|| style.text.clone()),
             text_color: overrides.text_color,
             stroke_color: overrides.stroke_color,

@@ -33,11 +33,8 @@ impl Timeline {
         if !element.is_animated() {
             return Some(reflowed);
         }
-        let mut sample = Sample {
-            seconds: (at - element.common().time).as_f64(),
-            canvas: self.canvas_at(element, Some(at)),
-            shorter_side: None,
-        };
+        let seconds = (at - element.common().time).as_f64();
+        let mut sample = Sample::at(seconds, self.canvas_at(element, Some(at)));
         let mut animated = reflowed.into_owned();
         if let Some(keys) = &element.common().keyframes {
             keys.apply(&mut animated, &sample);
@@ -110,12 +107,8 @@ impl Timeline {
             flex::place(visual.to_mut(), bounds);
         }
         if let Some(keys) = &element.common().keyframes {
-            let sample = Sample {
-                seconds: at.map_or(f64::MAX, |at| (at - element.common().time).as_f64()),
-                canvas,
-                shorter_side: None,
-            };
-            keys.apply(visual.to_mut(), &sample);
+            let seconds = at.map_or(f64::MAX, |at| (at - element.common().time).as_f64());
+            keys.apply(visual.to_mut(), &Sample::at(seconds, canvas));
         }
         Some(visual)
     }

@@ -5,7 +5,8 @@ use shaders::catalogue::{MOTIONS, PRESETS, Preset};
 
 use super::element_rules::motion_allows;
 use crate::composition::contract::{CompositionGiven, ElementGiven, Elements, MotionGiven};
-use crate::composition::fields::report::{Report, element_at, member};
+use crate::composition::fields::css::viewport_pixels;
+use crate::composition::fields::report::{Report, element_at, item, member};
 use crate::composition::fields::suggest::nearest;
 use crate::composition::{ViolationCode, WarningCode};
 
@@ -113,6 +114,28 @@ fn keyframed_fields(element: &Value, path: &str, report: &mut Report<'_>) {
                 ViolationCode::UnsupportedCombination,
                 format!("{name} cannot be animated on {} elements", table.name),
             );
+        }
+    }
+    stroke_widths(element, &member(path, "stroke_width"), report);
+}
+
+/// The track has the range and units of a shape in pixels. Other elements allow less.
+fn stroke_widths(element: &Value, path: &str, report: &mut Report<'_>) {
+    let (unit, max) = match element["type"].as_str() {
+        Some("text") => ("em", 10.0),
+        Some("waveform") => ("pixels", 100.0),
+        _ if !element["path"].is_null() => ("view box units", 10_000.0),
+        _ => return,
+    };
+    let keys = element["keyframes"]["stroke_width"].as_array();
+    for (index, key) in keys.into_iter().flatten().enumerate() {
+        let relative = key["value"].as_str().filter(|_| unit == "pixels");
+        let relative = relative.and_then(|text| viewport_pixels(text, report.canvas));
+        let width = key["value"].as_f64().or(relative);
+        let path = member(&item(path, index), "value");
+        if width.is_none_or(|width| width > max) && !report.has_at(&path) {
+            let message = format!("must be a number of {unit} from 0 to {max}");
+            report.violation(&path, ViolationCode::Range, message);
         }
     }
 }

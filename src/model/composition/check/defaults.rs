@@ -43,6 +43,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
         let exposure = outer.map_or(composition.motion_blur, |outer| outer.motion_blur);
         let element = &mut composition.elements[index];
         element.common_mut().visible &= !is_hidden;
+        element.set_envelope();
         if let Some(visual) = element.visual_mut() {
             visual.motion_blur = visual.motion_blur.or(exposure);
         }
@@ -191,13 +192,11 @@ fn of_text(text: &mut Text, (width, height): (u32, u32)) {
             text.style.font_weight = 700;
         }
         if stated.lacks(&["stroke", "stroke_color", "stroke_width", "background"]) {
-            (text.style.stroke_color, text.style.stroke_width) = (
-                Some(Rgba {
-                    a: 255,
-                    ..Rgba::NOTHING
-                }),
-                0.08,
-            );
+            text.style.stroke_color = Some(Rgba {
+                a: 255,
+                ..Rgba::NOTHING
+            });
+            text.style.stroke_width = text.style.stroke_width.max(0.08);
         }
         if stated.lacks(&["y", "height"]) {
             text.visual.y = Length::Percent(if height > width { 68.0 } else { 85.0 });

@@ -1,8 +1,9 @@
 //! The table of the properties that keyframes animate.
 
 use super::aim::AimedField;
-use super::shape::{BLUR, MAX_BLUR};
+use super::shape::{BLUR, MAX_BLUR, STROKE_WIDTH};
 use super::target::{CENTRE, MIDDLE, OrTarget};
+use super::typography::TRACKING;
 use super::{Common, Element, ElementKind, KeyTime, SPEED};
 use crate::composition::fields::animated::{FocusPoint, track};
 use crate::composition::fields::numbers::{Clamped, Number, Percent};
@@ -33,6 +34,8 @@ pub(crate) enum Aspect {
     /// Corners, border and shadow, whose lengths may be percentages of the box.
     Decoration,
     Backdrop,
+    /// How far letters and strokes extend. The layout is that of the largest value.
+    Extent,
     Volume,
     Speed,
 }
@@ -67,7 +70,10 @@ macro_rules! properties {
             /// Sets each animated member of `target` to its value in `sample`.
             pub(crate) fn apply(&self, target: &mut impl Animated, sample: &Sample) {
                 $($(
-                    if let Some(value) = self.$name.as_ref().and_then(|keys| sample.$rule(keys, $($argument),*)) {
+                    if let Some(value) = self.$name.as_ref()
+                        .filter(|_| !sample.is_envelope || Aspect::$aspect == Aspect::Extent)
+                        .and_then(|keys| sample.$rule(keys, $($argument),*))
+                    {
                         $( if let Some(part) = target.$part() {
                             part.$name = value.into();
                         } )+
@@ -131,6 +137,8 @@ properties! {
     shadow_blur: Length = track("distance_keyframe", DISTANCE), Decoration, visual => of_box(0.0);
     shadow_x: Length = track("offset_keyframe", POSITION), Decoration, visual => of_box(f64::MIN);
     shadow_y: Length = track("offset_keyframe", POSITION), Decoration, visual => of_box(f64::MIN);
+    tracking: f64 = track("tracking_keyframe", TRACKING), Extent, text => extent();
+    stroke_width: f64 = track("stroke_width_keyframe", STROKE_WIDTH), Extent, text | shape | waveform => extent();
 }
 
 fn times<T>(keys: &mut [Keyframe<T>]) -> Vec<&mut KeyTime> {
@@ -152,6 +160,14 @@ impl Common {
 }
 
 impl Element {
+    /// Sets the fields whose keyframes change its extent to their largest values, so that its layout fits every frame.
+    pub(crate) fn set_envelope(&mut self) {
+        if let Some(keys) = self.common_mut().keyframes.take() {
+            keys.apply(self, &Sample::ENVELOPE);
+            self.common_mut().keyframes = Some(keys);
+        }
+    }
+
     /// Whether it has targets or keyframes, those of an effect or a counter included.
     pub(crate) fn is_animated(&self) -> bool {
         self.common().keyframes.is_some()

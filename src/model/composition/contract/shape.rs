@@ -116,6 +116,12 @@ pub enum Fill {
     Gradient(Gradient),
 }
 
+pub(super) const STROKE_WIDTH: Viewport<Number> = Viewport(Number {
+    min: 0.0,
+    max: 10_000.0,
+    above: false,
+});
+
 object! {
     /// A filled or stroked vector path.
     Shape / ShapeGiven = "shape", tagged {
@@ -130,7 +136,7 @@ object! {
         stroke: Rgba, optional = Synonym { kind: COLOR, spelling: "none", meaning: None };
         /// Stroke width, 0 to 10,000: in view box units with `path`, otherwise in pixels or viewport
         /// units, such as `"0.5vmin"`.
-        stroke_width: f64, or "1" = Viewport(Number { min: 0.0, max: 10_000.0, above: false });
+        stroke_width: f64, or "1" = STROKE_WIDTH;
         /// Shape of the ends of strokes and dashes.
         stroke_linecap: LineCap, or "\"butt\"" = Choice::<LineCap>::NEW;
         /// Shape of the stroke's corners. The miter limit is 4.

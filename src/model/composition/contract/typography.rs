@@ -41,6 +41,12 @@ pub(super) const WORD_BOOST: Array<Spelled<String>> = Array {
     max: 100,
 };
 
+pub(super) const TRACKING: Viewport<Number> = Viewport(Number {
+    min: -1000.0,
+    max: 1000.0,
+    above: false,
+});
+
 object! {
     /// Content and typography of a text element.
     TextStyle / TextStyleGiven = "style" {
@@ -84,7 +90,7 @@ object! {
         /// Underline or strikethrough.
         text_decoration: TextDecoration, or "\"none\"" = Choice::<TextDecoration>::NEW;
         /// Extra letter spacing in pixels, -1000 to 1000.
-        tracking: f64, or "0" = Viewport(Number { min: -1000.0, max: 1000.0, above: false });
+        tracking: f64, or "0" = TRACKING;
         /// Line height as a multiple of `font_size`, greater than 0 and at most 100.
         leading: f64, or "1.2" = Number { min: 0.0, max: 100.0, above: true };
         /// Line wrapping: `wrap` breaks lines at the box width, `nowrap` only at `\n`. `balance` wraps into lines of similar

@@ -43,7 +43,7 @@ impl<K: Kind> Kind for Viewport<K> {
     }
 }
 
-fn viewport_pixels(text: &str, (width, height): (f64, f64)) -> Option<f64> {
+pub(crate) fn viewport_pixels(text: &str, (width, height): (f64, f64)) -> Option<f64> {
     let (number, unit) = text.split_once('v')?;
     let axis = match unit {
         "w" => width,
