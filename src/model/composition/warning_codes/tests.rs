@@ -120,7 +120,7 @@ fn untyped_constructions(source: &str) -> usize {
 #[test]
 fn product_code_creates_only_declared_warnings() {
     // Each passes on a code that it has received: from the server, and from a stored probe.
-    const RELAYS: [&str; 2] = ["cli/batch/validate.rs", "model/timeline/source.rs"];
+    const RELAYS: [&str; 2] = ["cli/batch/validate.rs", "model/timeline/sources/source.rs"];
     assert_eq!(untyped_constructions("Notice {\n code: other, ..one }"), 1);
     for file in product_files(&Path::new(ROOT).join("src")) {
         let is_relay = RELAYS.iter().any(|relay| file.ends_with(relay));

@@ -1,0 +1,15 @@
+//! Finds the warnings and failures of a resolved timeline, and what its frames cost.
+
+pub(super) mod backdrops;
+pub(super) mod contrast;
+pub(super) mod cropping;
+pub(super) mod footprint;
+pub(super) mod gaps;
+pub(super) mod qr;
+pub(super) mod shown;
+pub(super) mod slips;
+pub(super) mod stills;
+pub(super) mod unprobed;
+pub(super) mod visibility;
+pub(super) mod voices;
+pub(super) mod warnings;

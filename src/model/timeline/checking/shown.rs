@@ -1,0 +1,133 @@
+//! How many pixels go into a frame, beside those of the canvas.
+
+use crate::composition::Element;
+use crate::composition::time::MediaTime;
+use crate::timeline::Timeline;
+use crate::timeline::evaluating::layout;
+
+/// An element that can be seen.
+struct Shown {
+    from: MediaTime,
+    to: MediaTime,
+    moves: bool,
+    pixels: u64,
+}
+
+impl Timeline {
+    /// The pixels of all sources and texts in the frame that shows most of them: of each its
+    /// decoded picture or the part of the canvas that it covers, whichever is larger. Only
+    /// frames with a video count, because those with stills alone repeat and are drawn once.
+    pub fn most_pixels_shown(&self) -> u64 {
+        let elements = self.composition.elements.iter();
+        let shown: Vec<Shown> = elements.filter_map(|element| self.shown(element)).collect();
+        // What is shown grows only where an element begins.
+        let mut begins: Vec<MediaTime> = shown.iter().map(|one| one.from).collect();
+        begins.sort();
+        begins.dedup();
+        let pixels_at = |at: MediaTime| {
+            let there = shown.iter().filter(|one| one.from <= at && at < one.to);
+            let (moves, pixels) = there.fold((false, 0_u64), |(moves, pixels), one| {
+                (moves || one.moves, pixels.saturating_add(one.pixels))
+            });
+            if moves { pixels } else { 0 }
+        };
+        begins.into_iter().map(pixels_at).max().unwrap_or(0)
+    }
+
+    fn shown(&self, element: &Element) -> Option<Shown> {
+        let visual = element.visual()?;
+        let is_static = !self.composition.overrides(element);
+        let is_plain = element.scene().is_some_and(|scene| scene.is_plain);
+        if !element.is_visible() || is_plain || is_static && visual.opacity <= 0.0 {
+            return None;
+        }
+        let (from, to) = self.drawn_span(element)?;
+        let canvas = self.canvas_of(element);
+        let placement = layout::place(
+            visual,
+            canvas,
+            self.natural(element, self.tallest(element))?,
+        );
+        let is_off = layout::is_off_canvas(placement.size, &placement.transform, canvas);
+        if is_off && is_static && visual.motion.is_empty() {
+            return None;
+        }
+        let (width, height) = placement.size;
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "a part of the canvas, and no less than nothing"
+        )]
+        let covered = ((width * height).clamp(0.0, canvas.0 * canvas.1)
+            * self.composition.render_scale.powi(2)) as u64;
+        let source = self.source_of(element.index);
+        let decoded = source.and_then(|(_, info)| {
+            let video = info.video.as_ref()?;
+            Some(u64::from(video.coded_width) * u64::from(video.coded_height))
+        });
+        Some(Shown {
+            from,
+            to,
+            moves: source.is_some_and(|(_, info)| info.moves()),
+            pixels: covered.max(decoded.unwrap_or(0)),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::timeline::testing::{frames, picture, try_resolve, video};
+
+    fn element(kind: &str, time: u32, more: &Value) -> Value {
+        let mut element = json!({"type": kind, "time": time, "duration": 2});
+        let fields = more.as_object().expect("fields").clone();
+        element.as_object_mut().expect("an object").extend(fields);
+        element
+    }
+
+    #[test]
+    fn the_fullest_frame_with_a_video_counts() {
+        let large = json!({"source_url": "http://host/v", "width": 10, "height": 10});
+        let enlarged = json!({
+            "id": "p", "source_url": "http://host/p", "width": 100, "height": 50,
+        });
+        let text = json!({"text": "a", "width": 20, "height": 10});
+        let hidden = json!({"source_url": "http://host/v", "opacity": 0});
+        let cases = [
+            (vec![element("video", 0, &large)], 64 * 48),
+            // Stills alone make equal frames.
+            (vec![element("image", 0, &enlarged)], 0),
+            (
+                vec![
+                    element("video", 0, &large),
+                    element("image", 1, &enlarged),
+                    element("text", 1, &text),
+                    element("video", 4, &large),
+                ],
+                64 * 48 + 100 * 50 + 200,
+            ),
+            (vec![element("video", 0, &hidden)], 0),
+        ];
+        for (elements, expected) in cases {
+            let sources = elements
+                .iter()
+                .filter_map(|element| element["source_url"].as_str())
+                .collect::<std::collections::BTreeSet<_>>();
+            let sources = [
+                ("http://host/v", video(64, 48, frames(0, 30, 60))),
+                ("http://host/p", picture(8, 4)),
+            ]
+            .into_iter()
+            .filter(|(url, _)| sources.contains(url))
+            .map(|(_, info)| info)
+            .collect();
+            let body = json!({
+                "width": 100, "height": 50, "duration": 6, "elements": elements,
+            });
+            let (timeline, _) = try_resolve(&body, sources).unwrap();
+            assert_eq!(timeline.most_pixels_shown(), expected, "{body}");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! How much memory the decoded still pictures of a frame take.
+
+use std::collections::BTreeMap;
+
+use crate::composition::ElementKind;
+use crate::composition::time::MediaTime;
+use crate::timeline::Timeline;
+
+/// Bytes of a decoded pixel.
+const PIXEL: u64 = 4;
+
+/// A moment at which the stills shown take more than they may.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StillsBeyond {
+    /// When, on the output's timeline.
+    pub at: MediaTime,
+    /// What they take.
+    pub bytes: u64,
+    /// The images shown then, by index.
+    pub elements: Vec<usize>,
+}
+
+impl Timeline {
+    /// The first moment at which the images shown together take more than `most` bytes decoded, each
+    /// source once.
+    pub fn stills_beyond(&self, most: u64) -> Option<StillsBeyond> {
+        let images: Vec<_> = self
+            .composition
+            .elements
+            .iter()
+            .filter(|element| element.is_visible() && matches!(element.kind, ElementKind::Image(_)))
+            .filter_map(|element| {
+                let (source, info) = self.source_of(element.index)?;
+                let video = info.video.as_ref()?;
+                let span = self.drawn_span(element)?;
+                let (mut width, mut height) = (video.coded_width, video.coded_height);
+                if info.is_vector()
+                    && let Some(layer) =
+                        self.viewed_layer(element, element.common().time, self.output_view())
+                {
+                    let canvas = self.composition.render_size();
+                    let whole = layer.whole_vector_size(u64::from(canvas.0) * u64::from(canvas.1));
+                    (width, height) = whole.unwrap_or(canvas);
+                }
+                let bytes = u64::from(width) * u64::from(height) * PIXEL;
+                Some((
+                    span,
+                    element.index,
+                    (source, element.removes_background()),
+                    bytes,
+                ))
+            })
+            .collect();
+        // What is shown grows only where an image begins.
+        let mut begins: Vec<MediaTime> = images.iter().map(|image| image.0.0).collect();
+        begins.sort();
+        begins.dedup();
+        // The picture under everything is there all the time.
+        let under = self.background.and_then(|index| {
+            let video = self.sources.get(index)?.info.video.as_ref()?;
+            let pixels = u64::from(video.coded_width) * u64::from(video.coded_height);
+            Some(((index, false), pixels * PIXEL))
+        });
+        begins.into_iter().find_map(|at| {
+            let shown = images
+                .iter()
+                .filter(|((start, end), ..)| *start <= at && at < *end);
+            // By source, and whether it is the copy without its background.
+            let mut sources: BTreeMap<(usize, bool), u64> = under.into_iter().collect();
+            let mut elements = Vec::new();
+            for &(_, element, source, bytes) in shown {
+                sources.extend([(source, bytes), ((source.0, false), bytes)]);
+                elements.push(element);
+            }
+            let bytes = sources.values().sum();
+            (bytes > most).then_some(StillsBeyond {
+                at,
+                bytes,
+                elements,
+            })
+        })
+    }
+}

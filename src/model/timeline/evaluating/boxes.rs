@@ -1,0 +1,156 @@
+//! Where and when each element is, for editors.
+
+use framelane_types::FrameIndex;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::composition::time::MediaTime;
+use crate::scene::Homography;
+use crate::timeline::Timeline;
+
+/// The timing of a composition, and the boxes of one frame.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct FrameLayout {
+    /// Canvas width in pixels, before `render_scale`.
+    pub width: u32,
+    /// Canvas height in pixels, before `render_scale`.
+    pub height: u32,
+    /// Output duration in seconds.
+    pub duration: f64,
+    /// Frames per second.
+    pub frame_rate: f64,
+    /// The elements that are not disabled, each scene before those in it.
+    pub elements: Vec<ElementSpan>,
+    /// The elements in the frame, from bottom to top.
+    pub boxes: Vec<ElementBox>,
+}
+
+/// An element on the output timeline.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ElementSpan {
+    /// Path in the request, such as `elements[0].elements[2]`. The copies of a repeated element share it.
+    pub path: String,
+    /// Start time in seconds.
+    pub start: f64,
+    /// End time in seconds.
+    pub end: f64,
+}
+
+/// An element in a frame.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ElementBox {
+    /// Path in the request.
+    pub path: String,
+    /// The corners of what it draws, in canvas pixels: x and y of its top left, top right, bottom right and bottom left.
+    pub corners: [f64; 8],
+    /// Its `x` and `y`, in pixels.
+    pub position: [f64; 2],
+    /// The width and height that percentages of `x` and `y` refer to.
+    pub container: [f64; 2],
+    /// The movement on the canvas for one pixel of `x` (two numbers), then of `y`, through scenes and groups.
+    pub axes: [f64; 4],
+    /// Whether a `box` positions it, so that it takes no `x` and `y`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_flow: bool,
+}
+
+impl Timeline {
+    /// The layout at an output frame.
+    pub fn frame_layout(&self, frame: FrameIndex) -> FrameLayout {
+        let composition = &self.composition;
+        let time = |frame| MediaTime::of_frame(FrameIndex(frame), composition.frame_rate);
+        let mut layout = FrameLayout {
+            width: composition.width,
+            height: composition.height,
+            duration: time(self.frames).as_f64(),
+            frame_rate: 1.0 / time(1).as_f64(),
+            elements: Vec::new(),
+            boxes: Vec::new(),
+        };
+        self.add_spans(None, &mut layout.elements);
+        self.add_boxes(
+            None,
+            time(frame.0 + self.first),
+            &Homography::IDENTITY,
+            &mut layout.boxes,
+        );
+        layout
+    }
+
+    fn add_spans(&self, parent: Option<usize>, spans: &mut Vec<ElementSpan>) {
+        for element in self
+            .composition
+            .children(parent)
+            .filter(|element| element.is_visible())
+        {
+            if let Some((start, end)) = self.span(element) {
+                spans.push(ElementSpan {
+                    path: element.path().to_owned(),
+                    start: start.as_f64(),
+                    end: end.as_f64(),
+                });
+                self.add_spans(Some(element.index), spans);
+            }
+        }
+    }
+
+    /// `outer` maps the box of the scene `parent` to the canvas.
+    fn add_boxes(
+        &self,
+        parent: Option<usize>,
+        at: MediaTime,
+        outer: &Homography,
+        boxes: &mut Vec<ElementBox>,
+    ) {
+        let children = self.composition.children(parent);
+        let mut stack: Vec<_> = children
+            .filter_map(|element| Some((element, element.visual()?)))
+            .collect();
+        stack.sort_by_key(|(element, _)| self.order(element));
+        for (element, visual) in stack {
+            let found = self.drawn_at(element, at).and_then(|at| {
+                let layer = self.unclipped_layer(element, at)?;
+                Some((
+                    self.ink(element, &layer, at)?,
+                    layer.transform.then(outer),
+                    self.inherited(element, at)?.transform.then(outer),
+                ))
+            });
+            let Some(([left, top, right, bottom], transform, around)) = found else {
+                continue;
+            };
+            let (width, height) = self.canvas_at(element, Some(at));
+            let (x, y) = (visual.x.pixels(width), visual.y.pixels(height));
+            let [origin, along_x, along_y] =
+                [(x, y), (x + 1.0, y), (x, y + 1.0)].map(|point| around.apply(point));
+            let [a, b, c, d] = [(left, top), (right, top), (right, bottom), (left, bottom)]
+                .map(|point| transform.apply(point));
+            let corners = [a.0, a.1, b.0, b.1, c.0, c.1, d.0, d.1];
+            let axes = [
+                along_x.0 - origin.0,
+                along_x.1 - origin.1,
+                along_y.0 - origin.0,
+                along_y.1 - origin.1,
+            ];
+            // A 3D rotation can put a corner at infinity, which JSON cannot express.
+            if corners.iter().chain(&axes).all(|value| value.is_finite()) {
+                boxes.push(ElementBox {
+                    path: element.path().to_owned(),
+                    corners,
+                    position: [x, y],
+                    container: [width, height],
+                    axes,
+                    in_flow: element.is_in_flow(),
+                });
+            }
+            if element.scene().is_some() {
+                self.add_boxes(
+                    Some(element.index),
+                    at,
+                    &self.through_zoom(element, at, transform),
+                    boxes,
+                );
+            }
+        }
+    }
+}

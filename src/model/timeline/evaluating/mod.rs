@@ -1,0 +1,31 @@
+//! Computes the layers of one frame from a resolved timeline.
+
+pub(super) mod aims;
+pub(super) mod boxes;
+pub(super) mod captions;
+pub(super) mod drawn;
+pub(super) mod evaluate;
+pub(super) mod filter_blur;
+pub(super) mod graphics;
+pub(super) mod keyframes;
+pub(super) mod layout;
+pub(super) mod looks;
+pub(super) mod masks;
+pub(super) mod motion_blur;
+pub(super) mod motions;
+pub(super) mod nesting;
+pub(super) mod offset_path;
+pub(super) mod poses;
+pub(super) mod presets;
+pub(super) mod ramp;
+pub(super) mod scene_backdrop;
+pub(super) mod scenes;
+pub(super) mod seams;
+pub(super) mod slow_moves;
+pub(super) mod span;
+pub(super) mod span_index;
+pub(super) mod stack;
+pub(super) mod steady_text;
+pub(super) mod text_units;
+pub(super) mod transitions;
+pub(super) mod zoom;

@@ -1,0 +1,170 @@
+//! Decides a request's late values from its probed sources. It drives the timing passes over the stand-in, because a
+//! phrase or a fitted speed may need earlier ones.
+
+mod format;
+#[cfg(test)]
+mod format_tests;
+#[cfg(test)]
+mod phrase_tests;
+mod phrases;
+mod played_words;
+mod shares;
+mod speed;
+#[cfg(test)]
+mod tests;
+
+use self::phrases::Phrases;
+pub use self::speed::{Listen, Tail};
+use crate::composition::late::{LateFields, Phrase, Relation};
+use crate::composition::time::MediaTime;
+use crate::composition::timing_order::Unknown;
+use crate::composition::{Composition, LateNumbers, LateRequest, Warning, WarningCode};
+use crate::speech::Speech;
+use crate::timeline::{Missing, ResolveError, Source, Timeline};
+
+/// Each further attempt gives one misheard phrase an earlier match.
+const MAX_ATTEMPTS: usize = 32;
+
+/// What the sources have decided.
+#[derive(Debug, Default)]
+pub struct Decision {
+    /// Estimates, while a transcript is incomplete.
+    pub numbers: LateNumbers,
+    /// Those that the request with its numbers written out would not give.
+    pub warnings: Vec<Warning>,
+    /// The chunks that phrases need transcribed.
+    pub missing: Missing,
+}
+
+impl LateRequest {
+    /// `sources` and `speech` are as for [`Timeline::resolve`]. `listen` tells whether a fitted clip would lose only
+    /// silence.
+    ///
+    /// # Errors
+    /// When a source does not suit its element, or does not speak a phrase.
+    pub fn decide(
+        &self,
+        mut stand_in: Composition,
+        sources: &[Source],
+        speech: &[Speech],
+        listen: Listen<'_>,
+    ) -> Result<Decision, ResolveError> {
+        let fields = &self.fields;
+        let mut decision = Decision::default();
+        decision.numbers.points = shares::apply(&fields.shares, &mut stand_in, sources)?;
+        let format = fields
+            .format_source
+            .and_then(|element| format::of(&stand_in, element, sources));
+        if let Some(format) = format.filter(|_| !self.states("frame_rate")) {
+            stand_in.frame_rate = format.frame_rate;
+        }
+        decision.numbers.format = format;
+        let timeline = Timeline::with_checked_sources(stand_in, sources.to_vec())?;
+        if !fields.phrases.is_empty() || !fields.fits.is_empty() {
+            decide_times(fields, timeline, speech, listen, &mut decision)?;
+        }
+        Ok(decision)
+    }
+
+    /// Drops the warnings that fitted audio ends early, if it may not be slowed: its duration is then only a limit.
+    pub fn drop_expected_warnings(&self, composition: &Composition, warnings: &mut Vec<Warning>) {
+        for fit in self.fields.fits.iter().filter(|fit| fit.min >= 1.0) {
+            let element = &composition.elements[fit.element];
+            if element.visual().is_none() {
+                let path = format!("{}.duration", element.path());
+                warnings.retain(|warning| {
+                    warning.code != WarningCode::DurationExceedsSource.as_str()
+                        || warning.path != path
+                });
+            }
+        }
+    }
+}
+
+fn decide_times(
+    fields: &LateFields,
+    mut timeline: Timeline,
+    speech: &[Speech],
+    listen: Listen<'_>,
+    decision: &mut Decision,
+) -> Result<(), ResolveError> {
+    timeline.resolve_cuts(speech)?;
+    timeline.default_caption_durations()?;
+    timeline.resolve_fixed_keyframes();
+    let clips = played_words::of_clips(&timeline, fields, speech, &mut decision.missing)?;
+    let mut phrases = Phrases::new(&clips);
+    let order = fields
+        .timing_order(&timeline.composition)
+        .map_err(|time| timeline.unresolved(time))?;
+    let mut errors = Vec::new();
+    for _ in 0..MAX_ATTEMPTS {
+        let mut attempt = timeline.clone();
+        decision.warnings.clear();
+        let Err(error) = settle_all(fields, &order, &mut attempt, &mut phrases, listen, decision)
+        else {
+            return phrases.check_played(&attempt);
+        };
+        errors.push((phrases.resolved_count(), error));
+        if phrases.backtrack(&attempt).is_none() {
+            break;
+        }
+    }
+    let furthest = errors.into_iter().max_by_key(|(resolved, _)| *resolved);
+    furthest.map_or(Ok(()), |(_, error)| Err(error))
+}
+
+fn settle_all<'a>(
+    fields: &'a LateFields,
+    order: &[Unknown],
+    timeline: &mut Timeline,
+    phrases: &mut Phrases<'a>,
+    listen: Listen<'_>,
+    decision: &mut Decision,
+) -> Result<(), ResolveError> {
+    let Decision {
+        numbers, warnings, ..
+    } = decision;
+    numbers.seconds = fields.phrases.iter().map(Phrase::zero).collect();
+    for fit in &fields.fits {
+        speed::apply(timeline, fit, listen);
+    }
+    // The second pass repeats the warnings of times that stay relative.
+    let mut repeated = Vec::new();
+    for &time in order {
+        let mut own = fields.phrases.iter().zip(&mut numbers.seconds);
+        if let Some((phrase, seconds)) =
+            own.find(|(phrase, _)| phrase.time == time && phrase.clip.is_some())
+        {
+            let value = phrases.resolve(timeline, phrase, warnings)?;
+            if phrase.relation == Relation::Until {
+                timeline.settle(time, value, warnings)?;
+                *seconds = value.max(timeline.time_of(1)).as_f64();
+            } else {
+                *seconds = value.as_f64();
+                phrase.assume(*seconds, &mut timeline.composition);
+                timeline.settle(time, value_of(timeline, time)?, &mut repeated)?;
+            }
+        } else {
+            timeline.settle(time, value_of(timeline, time)?, &mut repeated)?;
+        }
+        if let Some(fit) = fields
+            .fits
+            .iter()
+            .find(|fit| time.element() == Some(fit.element))
+        {
+            speed::apply(timeline, fit, listen);
+        }
+    }
+    for fit in &fields.fits {
+        let clip = timeline.composition.elements[fit.element].clip();
+        numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
+        warnings.extend(speed::cut_off(timeline, fit, listen));
+    }
+    Ok(())
+}
+
+fn value_of(timeline: &Timeline, time: Unknown) -> Result<MediaTime, ResolveError> {
+    timeline
+        .value_of(time)
+        .ok_or_else(|| timeline.unresolved(time))
+}

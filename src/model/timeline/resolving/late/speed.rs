@@ -1,0 +1,126 @@
+//! The speed of `fit_speed`.
+
+use crate::composition::late::FittedClip;
+use crate::composition::time::MediaTime;
+use crate::composition::{Clip, Element, Warning, WarningCode};
+use crate::speech::Span;
+use crate::timeline::Timeline;
+use crate::timeline::captioning::cues::millis;
+
+/// A clip that needs a speed from this to 1 is not stretched.
+const NEGLIGIBLE: f64 = 0.99;
+/// Steps of a speed: the usual ones, and the timeline's finest.
+const STEPS: f64 = 1e3;
+const FINE_STEPS: f64 = 1e6;
+
+/// Audio around the point at which a clip is cut at its highest speed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Tail {
+    /// The index of its source.
+    pub source: usize,
+    /// The audio track.
+    pub track: usize,
+    /// Milliseconds of source time.
+    pub span: Span,
+    /// Whether only speech counts, and not everything audible.
+    pub is_speech_only: bool,
+}
+
+/// The millisecond at which what counts in a tail ends. `None`: there is none of it, or that is unknown.
+pub type Listen<'a> = &'a dyn Fn(Tail) -> Option<i64>;
+
+/// The speed at which a clip that exceeds `max` plays all its speech. `None`: it loses none, or is music.
+fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Option<f64> {
+    let element = &timeline.composition.elements[fit.element];
+    let clip = element.clip()?;
+    let whole = rounded(exact(timeline, element)?);
+    let is_music =
+        element.utterance().is_none() && (clip.repeats || timeline.is_background(element));
+    if whole <= fit.max || is_music || !element.is_visible() || timeline.gain(element) <= 0.0 {
+        return None;
+    }
+    let (source, info) = timeline.source_of(element.index)?;
+    let (start, end) = timeline.trim(element)?;
+    let duration = element.common().duration?;
+    let cut = start + duration.times(fit.max);
+    let reach = MediaTime::from_f64(FittedClip::TAIL_SECONDS);
+    let is_video = element.visual().is_some();
+    let continues = end > cut + reach;
+    if !is_video && (continues || clip.repeats) {
+        return Some(whole);
+    }
+    let milliseconds = |time: MediaTime| i64::try_from(time.round_to(1000)).ok();
+    let last = listen(Tail {
+        source,
+        track: info.sound(clip.audio_track.as_ref())?.track,
+        span: (
+            milliseconds(start.max(cut - reach))?,
+            milliseconds(end.min(cut + reach))?,
+        ),
+        is_speech_only: is_video,
+    });
+    match last.map(millis) {
+        Some(last) if is_video => (last > cut + Clip::max_hold()).then_some(whole),
+        Some(last) => Some(rounded(
+            (last.min(end) - start).as_f64() / duration.as_f64(),
+        )),
+        None => (!is_video).then_some(whole),
+    }
+}
+
+/// The speed at which the trimmed source lasts for `duration`. `None`: the element has no duration yet, or plays no clip.
+fn exact(timeline: &Timeline, element: &Element) -> Option<f64> {
+    let (start, end) = timeline.trim(element)?;
+    Some((end - start).as_f64() / element.common().duration?.as_f64())
+}
+
+/// Upwards, which keeps the last syllable. The margin is for the error of the division.
+fn rounded(speed: f64) -> f64 {
+    (speed * STEPS - 1e-6).ceil() / STEPS
+}
+
+/// Sets the clip's speed, if its duration is known.
+pub(super) fn apply(timeline: &mut Timeline, fit: &FittedClip, listen: Listen<'_>) {
+    let speed = for_speech(timeline, fit, listen)
+        .or_else(|| fitted(timeline, &timeline.composition.elements[fit.element]));
+    if let Some(clip) = timeline.composition.elements[fit.element].clip_mut() {
+        clip.speed = speed.unwrap_or(1.0).max(fit.min).min(fit.max);
+    }
+}
+
+fn fitted(timeline: &Timeline, element: &Element) -> Option<f64> {
+    let exact = exact(timeline, element)?;
+    let start = element.common().time;
+    let duration = element.common().duration?;
+    let is_looped = element.clip()?.repeats;
+    // A faster clip ends early, which must neither restart a loop nor leave a gap in the video.
+    let fills = |speed: &f64| {
+        let length = duration.times(exact / speed);
+        if is_looped {
+            timeline.frame_from(start + length) >= timeline.frame_from(start + duration)
+        } else {
+            element.visual().is_none() || duration - length <= Clip::max_hold()
+        }
+    };
+    let unchanged = (exact > NEGLIGIBLE && exact < 1.0).then_some(1.0);
+    let usual = unchanged.into_iter().chain([rounded(exact)]).find(fills);
+    Some(usual.unwrap_or((exact * FINE_STEPS).floor() / FINE_STEPS))
+}
+
+/// A warning if a voice is too long even at the highest speed.
+pub(super) fn cut_off(
+    timeline: &Timeline,
+    fit: &FittedClip,
+    listen: Listen<'_>,
+) -> Option<Warning> {
+    let element = &timeline.composition.elements[fit.element];
+    let needed = for_speech(timeline, fit, listen)?;
+    let duration = element.common().duration?;
+    (needed > fit.max).then(|| {
+        let message = format!(
+            "the audio needs speed {needed} to fit {duration}, but fit_speed.max is {}; raise it, lengthen duration, or shorten the audio",
+            fit.max
+        );
+        Warning::of(element.path(), WarningCode::AudioCutOff, message)
+    })
+}

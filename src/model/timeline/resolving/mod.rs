@@ -1,0 +1,23 @@
+//! Turns a valid composition and its probed sources into a timeline, whose times and lengths are all numbers.
+
+pub(super) mod covers;
+pub(super) mod cuts;
+pub(super) mod fake_measure;
+pub(super) mod flex;
+pub(super) mod groups;
+pub(super) mod hidden_filters;
+pub(super) mod hold;
+pub(super) mod joins;
+pub(super) mod late;
+pub(super) mod layout_cache;
+pub(super) mod mix;
+pub(crate) mod placeholder;
+pub(super) mod planned;
+pub(super) mod reframing;
+pub(super) mod relative;
+pub(super) mod resolve;
+pub(super) mod sequence;
+pub(super) mod shots;
+pub(super) mod text_fit;
+pub(super) mod thumbnail;
+pub(super) mod window;
