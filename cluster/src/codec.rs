@@ -114,25 +114,33 @@ pub(crate) fn peek<T: DeserializeOwned>(reader: &mut impl BufRead) -> Result<T, 
     Ok(value)
 }
 
-/// Decodes the value that follows the head of an envelope, up to the end of `reader`, which has
-/// `length` bytes in all. A length in it that is forged allocates no more than these explain.
-pub(crate) fn decode_payload_from<T: DeserializeOwned>(
-    reader: &mut BufReader<impl Read>,
-    length: u64,
-) -> Result<T, CodecError> {
-    let configuration = bincode::config::standard().with_limit::<{ usize::MAX }>();
-    let mut decoder = DecoderImpl::new(&mut *reader, configuration, ());
-    // The limit of a decoder is a constant: what is beyond `length` is used up at once.
-    let length = usize::try_from(length).unwrap_or(usize::MAX);
-    decoder.claim_bytes_read(usize::MAX - length.saturating_mul(COUNTED_PER_BYTE))?;
-    let Compat(value) = Compat::<T>::decode(&mut decoder)?;
-    let rest = io::copy(reader, &mut io::sink()).map_err(CodecError::Read)?;
-    if rest != 0 {
-        return Err(CodecError::TrailingBytes(
-            usize::try_from(rest).unwrap_or(usize::MAX),
-        ));
+/// What follows the head of an envelope: one value after another.
+pub(crate) struct Payload<'a, R>(DecoderImpl<&'a mut BufReader<R>, Unlimited, ()>);
+
+type Unlimited = Configuration<LittleEndian, Varint, Limit<{ usize::MAX }>>;
+
+impl<'a, R: Read> Payload<'a, R> {
+    /// `reader` has `length` bytes in all. A length in it that is forged allocates no more than these explain.
+    pub(crate) fn new(reader: &'a mut BufReader<R>, length: u64) -> Result<Self, CodecError> {
+        let mut decoder = DecoderImpl::new(reader, Unlimited::default(), ());
+        // The limit of a decoder is a constant: what is beyond `length` is used up at once.
+        let length = usize::try_from(length).unwrap_or(usize::MAX);
+        decoder.claim_bytes_read(usize::MAX - length.saturating_mul(COUNTED_PER_BYTE))?;
+        Ok(Self(decoder))
     }
-    Ok(value)
+
+    pub(crate) fn read<T: DeserializeOwned>(&mut self) -> Result<T, CodecError> {
+        Ok(Compat::<T>::decode(&mut self.0)?.0)
+    }
+
+    /// Checks that nothing is left.
+    pub(crate) fn finish(mut self) -> Result<(), CodecError> {
+        let rest = io::copy(self.0.reader(), &mut io::sink()).map_err(CodecError::Read)?;
+        match usize::try_from(rest).unwrap_or(usize::MAX) {
+            0 => Ok(()),
+            rest => Err(CodecError::TrailingBytes(rest)),
+        }
+    }
 }
 
 /// The version of the value, from its envelope.
@@ -166,6 +174,15 @@ pub(crate) fn decode_version<T: DeserializeOwned>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn decode_payload_from<T: DeserializeOwned>(
+        reader: &mut BufReader<impl Read>,
+        length: u64,
+    ) -> Result<T, CodecError> {
+        let mut payload = Payload::new(reader, length)?;
+        let value = payload.read()?;
+        payload.finish().map(|()| value)
+    }
 
     #[test]
     fn a_value_comes_back_as_it_was() {

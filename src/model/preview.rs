@@ -27,22 +27,16 @@ pub struct PreviewRequest {
     /// A JPEG instead of a PNG.
     pub as_jpeg: bool,
     /// The sources that none of the frames shows. They are not read.
-    #[serde(default)]
     pub placeholders: Vec<Placeholder>,
     /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
-    #[serde(default)]
     pub is_spread: bool,
     /// Shows transparency as a checkerboard.
-    #[serde(default)]
     pub with_checkerboard: bool,
     /// Also returns the layout of the first frame.
-    #[serde(default)]
     pub with_layout: bool,
     /// Also decodes the images that the frames do not show.
-    #[serde(default)]
     pub is_proof: bool,
     /// The `render_scale` of the render, if `composition` has a reduced one. Warnings refer to it.
-    #[serde(default)]
     pub output_scale: Option<f64>,
 }
 

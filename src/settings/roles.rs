@@ -24,52 +24,16 @@ pub struct SharedSettings {
     segment_pixels: u64,
     quota: SharedQuota,
     artifacts: Duration,
-    /// Left out while it is empty, so older builds can join exactly while there is nothing that they would fail to enforce.
-    #[serde(
-        default,
-        skip_serializing_if = "is_default",
-        deserialize_with = "empty_if_absent"
-    )]
-    later: Later,
-}
-
-/// Settings that older builds lack.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Later {
+    // A coordinator of 0.1.5 omits those of the following fields that are last and empty.
     /// Workspaces and prefix of the destinations that have any.
+    #[serde(default, deserialize_with = "empty_if_absent")]
     access: BTreeMap<String, (Vec<String>, String)>,
-    #[serde(
-        default,
-        skip_serializing_if = "is_default",
-        deserialize_with = "empty_if_absent"
-    )]
-    render: LaterRender,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct LaterRender {
+    #[serde(default, deserialize_with = "empty_if_absent")]
     encoder_threads: u8,
-    #[serde(
-        default,
-        skip_serializing_if = "is_default",
-        deserialize_with = "empty_if_absent"
-    )]
-    flags: LaterFlags,
-}
-
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct LaterFlags {
+    #[serde(default, deserialize_with = "empty_if_absent")]
     parallel_audio: bool,
-    #[serde(
-        default,
-        skip_serializing_if = "is_default",
-        deserialize_with = "empty_if_absent"
-    )]
+    #[serde(default, deserialize_with = "empty_if_absent")]
     strict_quota: bool,
-}
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
 }
 
 /// bincode has no optional fields: an absent last one is an error.
@@ -109,16 +73,10 @@ impl Settings {
         SharedSettings {
             limits: self.limits.clone(),
             destinations,
-            later: Later {
-                access,
-                render: LaterRender {
-                    encoder_threads: self.render.encoder_threads,
-                    flags: LaterFlags {
-                        parallel_audio: self.render.parallel_audio,
-                        strict_quota: self.quota.strict,
-                    },
-                },
-            },
+            access,
+            encoder_threads: self.render.encoder_threads,
+            parallel_audio: self.render.parallel_audio,
+            strict_quota: self.quota.strict,
             segment_frames: self.render.segment_frames,
             segment_pixels: self.render.segment_pixels,
             quota: SharedQuota::of(&self.quota),
@@ -141,7 +99,7 @@ impl Settings {
             ],
         ) in shared.destinations
         {
-            let (workspaces, prefix) = shared.later.access.get(&name).cloned().unwrap_or_default();
+            let (workspaces, prefix) = shared.access.get(&name).cloned().unwrap_or_default();
             let one = DestinationSettings {
                 endpoint,
                 region,
@@ -155,11 +113,9 @@ impl Settings {
         }
         self.render.segment_frames = shared.segment_frames;
         self.render.segment_pixels = shared.segment_pixels;
-        self.render.encoder_threads = shared.later.render.encoder_threads;
-        self.render.parallel_audio = shared.later.render.flags.parallel_audio;
-        self.quota = shared
-            .quota
-            .into_quota(shared.later.render.flags.strict_quota);
+        self.render.encoder_threads = shared.encoder_threads;
+        self.render.parallel_audio = shared.parallel_audio;
+        self.quota = shared.quota.into_quota(shared.strict_quota);
         self.retention.artifacts = shared.artifacts;
     }
 
@@ -357,33 +313,17 @@ mod tests {
     }
 
     #[test]
-    fn older_builds_read_the_shared_settings_unless_they_would_ignore_a_rule() {
-        type OlderQuota = (u64, ByteSize, u64, BTreeMap<String, ()>);
-        type Older = (
-            Limits,
-            BTreeMap<String, [String; 5]>,
-            u32,
-            u64,
-            OlderQuota,
-            Duration,
-        );
-        for (prefix, is_strict) in [("", false), ("{workspace}/", false), ("", true)] {
-            let (mut coordinator, mut node) = (Settings::default(), Settings::default());
-            coordinator.quota.strict = is_strict;
-            node.quota.strict = !is_strict;
-            let films = DestinationSettings {
-                prefix: prefix.into(),
-                ..DestinationSettings::default()
-            };
-            coordinator.destinations.insert("films".into(), films);
-            let bytes = cluster::codec::encode(&coordinator.shared()).unwrap();
-            assert_eq!(
-                cluster::codec::decode::<Older>(&bytes).is_ok(),
-                prefix.is_empty() && !is_strict
-            );
-            node.adopt(cluster::codec::decode(&bytes).unwrap());
-            assert_eq!(node.destinations, coordinator.destinations);
-            assert_eq!(node.quota.strict, is_strict);
+    fn the_shared_settings_of_the_previous_release_are_read() {
+        let mut coordinator = Settings::default();
+        coordinator.render.encoder_threads = 0;
+        coordinator.render.parallel_audio = false;
+        coordinator.quota.strict = false;
+        let bytes = cluster::codec::encode(&coordinator.shared()).unwrap();
+        for omitted in 0..=4 {
+            let mut node = Settings::default();
+            node.render.parallel_audio = true;
+            node.adopt(cluster::codec::decode(&bytes[..bytes.len() - omitted]).unwrap());
+            assert_eq!(node.shared(), coordinator.shared(), "{omitted}");
         }
     }
 }

@@ -121,7 +121,6 @@ pub struct PrepareOrder {
     /// `limits.render_pixels`.
     pub max_render_pixels: u64,
     /// Makes the transcript of its captions instead of a plan.
-    #[serde(default)]
     pub is_transcription: bool,
     /// Where outputs go.
     pub out: PathBuf,
@@ -143,25 +142,18 @@ pub struct PreviewOrder {
     /// A JPEG instead of a PNG.
     pub as_jpeg: bool,
     /// Spaces as many frames as `at` has evenly over the output, and labels them with their times.
-    #[serde(default)]
     pub is_spread: bool,
     /// Shows transparency as a checkerboard.
-    #[serde(default)]
     pub with_checkerboard: bool,
     /// Also returns the layout of the first frame.
-    #[serde(default)]
     pub with_layout: bool,
     /// Also decodes the images that the frames do not show.
-    #[serde(default)]
     pub is_proof: bool,
     /// The `render_scale` of the render, if `composition` has a reduced one. Warnings refer to it.
-    #[serde(default)]
     pub output_scale: Option<f64>,
     /// The sources that `sources` leaves out.
-    #[serde(default)]
     pub placeholders: Vec<Placeholder>,
     /// Frames of a contact sheet that earlier runs have left in `out`. Each further frame is one output.
-    #[serde(default)]
     pub frames_done: usize,
     /// Where outputs go.
     pub out: PathBuf,
@@ -181,10 +173,8 @@ pub struct FetchedSource {
     /// Its bytes.
     pub file: PathBuf,
     /// What stands for it in cache keys, if not the object's digest.
-    #[serde(default)]
     pub identity: Option<Digest>,
     /// What is known of its speech.
-    #[serde(default)]
     pub speech: Speech,
 }
 
@@ -270,10 +260,8 @@ pub enum Made {
         /// How its frames were made.
         paths: PathCounts,
         /// The CPU time that they took.
-        #[serde(default)]
         cpu: super::StageTimes,
         /// Their GPU traffic.
-        #[serde(default)]
         gpu: crate::render::GpuTraffic,
     },
     /// The sound.

@@ -269,7 +269,8 @@ fn a_decoder_serves_later_previews_of_its_workspace_until_it_expires() {
     );
     let draws = |bench: &mut Bench, workspace: &str, tenths| {
         let order = json!({"composition": composition, "sources": [source], "max_duration": MediaTime::new(60, 1),
-            "max_render_pixels": u64::MAX, "at": [MediaTime::new(tenths, 10)], "as_jpeg": true, "out": bench.path()});
+            "max_render_pixels": u64::MAX, "at": [MediaTime::new(tenths, 10)], "as_jpeg": true, "out": bench.path(),
+            "is_spread": false, "with_checkerboard": false, "with_layout": false, "is_proof": false, "placeholders": [], "frames_done": 0});
         let order = Order::Preview(serde_json::from_value(order).unwrap());
         bench.work_in(workspace, order).is_ok()
     };

@@ -96,7 +96,6 @@ pub struct TextOverrides {
     pub(crate) background_color: Option<Rgba>,
     /// The bits of `tracking` and `stroke_width`.
     pub(crate) extent: [u64; 2],
-    #[serde(default)]
     pub(crate) baseline_grid: Option<BaselineGrid>,
 }
 
