@@ -164,7 +164,8 @@ pub(super) fn screenshot(body: &str) -> image::RgbImage {
         .map(String::from),
     );
     let flags = "--headless --disable-gpu --no-first-run --disable-background-networking --disable-component-update \
-                 --disable-sync --user-data-dir=profile --window-size=600,3200 --screenshot=page.png";
+                 --disable-sync --run-all-compositor-stages-before-draw --virtual-time-budget=10000 \
+                 --user-data-dir=profile --window-size=600,3200 --screenshot=page.png";
     let mut runs = programs.map(|program| {
         Command::new(program)
             .args(flags.split(' '))
