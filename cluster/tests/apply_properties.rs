@@ -82,10 +82,22 @@ proptest! {
                             new.message.clone_from(&old.message);
                         }
                     } else if job.destination != now.destination {
-                        prop_assert_eq!(&job.destination, &Some(DestinationStatus::Pending));
+                        let pending = Some(DestinationStatus::Pending);
+                        let is_retry = matches!(command, Command::Redeliver { .. } | Command::RetryBatch { .. });
+                        if is_retry {
+                            prop_assert!(job.delivery_error().is_some() && now.destination == pending);
+                        } else {
+                            prop_assert_eq!(&job.destination, &pending);
+                        }
                         then.destination.clone_from(&job.destination);
                     }
                     let is_purge = !before.is_purged(*id) && after.is_purged(*id);
+                    // Its webhook URL is kept only while a failed delivery may need it.
+                    let is_delivered = job.destination != now.destination
+                        && matches!(now.destination, Some(DestinationStatus::Delivered { .. }));
+                    if (is_purge || is_delivered) && now.webhook_url.is_none() {
+                        then.webhook_url.clone_from(&job.webhook_url);
+                    }
                     if is_purge || is_erasure || job.destination != now.destination {
                         then.sequence = job.sequence;
                         then.changed_at = job.changed_at;
