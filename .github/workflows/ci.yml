@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal --component clippy,rustfmt && rustup default 1.100
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
       - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
@@ -30,7 +30,7 @@ jobs:
       matrix:
         include:
           - { system: ubuntu-24.04, container: "" }
-          - { system: debian-13, container: "rust:1.95-trixie" }
+          - { system: debian-13, container: "rust:1.100-trixie" }
     runs-on: ubuntu-24.04
     container:
       image: ${{ matrix.container }}
@@ -43,7 +43,7 @@ jobs:
       BUILD_CACHE_GIB: "12"
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal --component clippy,rustfmt && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal --component clippy,rustfmt && rustup default 1.100
       # The checkout belongs to the runner's user, and a container runs as root.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4
@@ -52,10 +52,10 @@ jobs:
             ~/.cache/framelane-build
             ${{ matrix.container && '/usr/local/cargo' || '~/.cargo' }}/registry
             ~/.local/share/framelane/fonts
-          key: build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
+          key: build-1.100-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-${{ github.sha }}
           restore-keys: |
-            build-1.95-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-
-            build-1.95-${{ matrix.system }}-
+            build-1.100-${{ matrix.system }}-${{ hashFiles('Cargo.lock') }}-
+            build-1.100-${{ matrix.system }}-
       - run: .ci/run
         env:
           FRAMELANE_SEED: ${{ github.event_name == 'schedule' && github.run_id || 1 }}
@@ -78,14 +78,14 @@ jobs:
       CARGO_INCREMENTAL: "0"
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: make ${{ matrix.target }}
 
   arm64:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
     # The target needs Debian 12 on x86-64.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 300
     env:
       CARGO_INCREMENTAL: "0"
@@ -105,7 +105,7 @@ jobs:
         with:
           # The default fetches only the newest commit.
           fetch-depth: 0
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: .ci/setup test
       - id: former
         run: |
@@ -128,7 +128,7 @@ jobs:
     timeout-minutes: 350
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: sudo apt-get update && sudo apt-get install -y faketime
       # Shorter than the job, so that the runs until then are kept.
       - run: sudo env "PATH=$PATH" "HOME=$HOME" make chaos SEED=${{ github.run_number }}
@@ -146,7 +146,7 @@ jobs:
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: sudo apt-get update && sudo apt-get install -y faketime
       # The `limits` claim needs 25 GB beside the builds, and GitHub promises 14.
       - name: Free disk space

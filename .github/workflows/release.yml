@@ -55,7 +55,7 @@ jobs:
         arch: [amd64, arm64]
         debian: [bookworm, trixie]
     runs-on: ${{ matrix.arch == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
-    container: rust:1.95-${{ matrix.debian }}
+    container: rust:1.100-${{ matrix.debian }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
@@ -121,7 +121,7 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: make docs REPOSITORY="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-pages-artifact@v3
         with:

@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// Names of boxes and chunks whose lengths are worth lying about.
 const CHUNKS: [&[u8]; 26] = [

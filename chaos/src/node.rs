@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds and installs framelane on Debian 13, as root. The Containerfile runs both steps:
-#   build.sh compile          from the repository root, with Rust 1.95 or newer: installs both executables in /usr/local/bin,
+#   build.sh compile          from the repository root, with Rust 1.100 or newer: installs both executables in /usr/local/bin,
 #                             the standard fonts in /usr/local/share/framelane/fonts and the licences in /usr/local/share/doc
 #   build.sh install [YT_DLP] installs the runtime dependencies and creates the service user; YT_DLP, such as
 #                             yt-dlp or yt-dlp==2026.1.1, adds yt-dlp, deno and ffmpeg for importing video pages

@@ -6,7 +6,7 @@ use anyhow::Result;
 use chaos::fixture;
 use chaos::measure::run;
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use crate::support::server::{node, shared_turn};

@@ -17,7 +17,7 @@ use framelane::roles::render::{Places, RemoteLeader};
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
-use rand::Rng as _;
+use rand::RngExt as _;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Before a node asks again when nobody leads.

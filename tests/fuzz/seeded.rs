@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// The longest random input, as in bolero's generator.
 const RANDOM_BYTES: usize = 64;

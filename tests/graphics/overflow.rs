@@ -1,7 +1,7 @@
 //! Isolated boxes with `"overflow": "visible"`, against plain boxes.
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::{canvas, frame, with};

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 /// Values of two dimensions: `(dimension, value), (dimension, value)`, the lower dimension first.
 type Pair = ((usize, usize), (usize, usize));

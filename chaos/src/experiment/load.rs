@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::seq::IteratorRandom as _;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 //! alphanumeric characters, which is 256 random bits; only its digest is ever stored.
 
 use cluster::model::{ApiKey, Digest, KeyId, LogTime};
-use rand::Rng;
+use rand::RngExt;
 use rand::distr::Alphanumeric;
 use sha2::{Digest as _, Sha256};
 use ulid::Ulid;

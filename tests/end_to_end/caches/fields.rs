@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use chaos::api::list;
 use framelane::composition::{Json, Limits, json_schema, validate};
-use rand::Rng as _;
+use rand::RngExt as _;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
 use serde_json::{Value, json};

@@ -9,7 +9,7 @@ use chaos::api::list;
 use chaos::measure::run;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
 use super::CACHE_BYTES;

@@ -1,7 +1,7 @@
 //! Renders that kill their node, and renders whose nodes die for other reasons.
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::farm::{Farm, Fate};
 use super::*;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use rand::rngs::StdRng;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::tests::{Fault, ffmpeg, imported_by, number};
 
