@@ -7,6 +7,8 @@ mod tests;
 /// How a warning counts in a batch's proofs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WarningSeverity {
+    /// The output is known to be wrong, so a render fails unless it allows the code.
+    Failure,
     /// The output may not be what was intended.
     Warning,
     /// Only the preview is affected.
@@ -61,6 +63,69 @@ macro_rules! warning_codes {
 }
 
 warning_codes! {
+    "Wrong output" {
+        SpeechCutOff = "speech_cut_off", Failure,
+            cause: "A stated length, `\"duration\": \"end\"` or `fit_speed.max` cuts words off `speech`, or off audio with `fit_speed`",
+            remedy: "Remove the `duration`, shorten the text, or set [`fit_speed`](elements/late-values.md#fitted-speed) or raise its `max`";
+        WordsUnspoken = "words_unspoken", Failure,
+            cause: "The [voice](voices.md) leaves out words that it cannot read",
+            remedy: "Use `pronunciations`, or a voice of their language";
+        SpeechTruncated = "speech_truncated", Failure,
+            cause: "The length or the word times of a provider's audio show that it [stopped early](voices.md#incomplete-speech)",
+            remedy: "Split or reword the text";
+        TextTooLong = "text_too_long", Failure,
+            cause: "Text at rest leaves the canvas even at its `min_font_size`",
+            remedy: "Shorten or wrap the text, or lower `min_font_size`";
+        TextEmpty = "text_empty", Failure,
+            cause: "A required text variable that is drawn or spoken is empty",
+            remedy: "Give it a value, or declare `\"default\": \"\"`";
+        PlaceholderUnfilled = "placeholder_unfilled", Failure,
+            cause: "`{{name}}` without `variables`, or `{name}` with it, would be drawn or spoken as it is",
+            remedy: "Use double braces, and declare the variable";
+        GlyphUnavailable = "glyph_unavailable", Failure,
+            cause: "No font has a letter or digit of the text",
+            remedy: "[Add a font](operations/fonts.md) that covers it, or use `font_url`";
+        FontNotInstalled = "font_not_installed", Failure,
+            cause: "No family of a drawn text's `font_family` is installed",
+            remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or name a fallback, as in `\"Lato, sans-serif\"`";
+        UnitMistaken = "unit_mistaken", Failure,
+            cause: "A literal `opacity` or `volume`, which are percentages, is above 0 and up to 1, or a text's `stroke_width`, which is in em, is 1 or more",
+            remedy: "Use the value that the message suggests";
+        PresetNotFound = "preset_not_found", Failure,
+            cause: "`animation_preset` names no preset",
+            remedy: "Use a name from the [catalogue](elements/catalogue.md)";
+        CutsAfterEnd = "cuts_after_end", Failure,
+            cause: "All ranges of `remove` start after the source's end",
+            remedy: "Give the ranges in seconds of the source";
+        ElementCovered = "element_covered", Failure,
+            cause: "A full-frame video hides an image, shape or scene throughout, and neither states a `z_index`",
+            remedy: "Raise its `z_index`; see the [stacking order](elements/README.md#stacking-order)";
+        ClipsOverlap = "clips_overlap", Failure,
+            cause: "Two audible full-frame videos of different sources start together, and neither states a `z_index`",
+            remedy: "Set the second one's `time`, or put each into a scene";
+        QrUnreadable = "qr_unreadable", Failure,
+            cause: "A [QR code](elements/shape.md#qr-codes) is cut off, covered, or has under 2 pixels per module",
+            remedy: "Enlarge or move it, shorten its text, or reduce `border_radius`";
+        SourceIncomplete = "source_incomplete", Failure,
+            cause: "The file is truncated: its container states a length, and over 0.5 s of what would play is missing",
+            remedy: "Upload the whole file, or end the clip where the file ends";
+        ImageIncomplete = "image_incomplete", Failure,
+            cause: "A still image decodes only in part",
+            remedy: "Upload the whole file";
+        AudioUndecodable = "audio_undecodable", Failure,
+            cause: "An audible element has audio, but no track that can be decoded",
+            remedy: "Transcode to a [supported codec](inputs.md), or set `muted`";
+        PersonNotFound = "person_not_found", Failure,
+            cause: "[`remove_background`](people.md) finds nobody in any frame of the element",
+            remedy: "Use footage of people near the camera, a green screen or a matte";
+        FilterHidden = "filter_hidden", Failure,
+            cause: "Footage hides a backdrop filter. This cannot be allowed",
+            remedy: "Raise its `z_index`, or remove that";
+        RedactionUncovered = "redaction_uncovered", Failure,
+            cause: "A redaction misses its footage in some frames. This cannot be allowed",
+            remedy: "Let it start and end with the footage, or put both into one scene";
+    }
+
     "Composition" {
         Clamped = "clamped", Warning,
             cause: "A value was clamped to its range, `encoding.at`, `thumbnail_time` or a range of `keep` or `remove` is past the end, or an oversized JPEG was decoded at reduced size",
@@ -109,12 +174,6 @@ warning_codes! {
             remedy: "Lengthen the element or close the gap; set `background_color` if it is intended";
         BackdropUncovered = "backdrop_uncovered", Warning,
             cause: "A transition or a held frame shows what [frosted glass](elements/shape.md#backdrop-filters) blurs",
-            remedy: "Let it start and end with the footage, or put both into one scene";
-        FilterHidden = "filter_hidden", Warning,
-            cause: "In a preview: footage hides a backdrop filter, so the [render fails](#render-failures)",
-            remedy: "Raise its `z_index`, or remove that";
-        RedactionUncovered = "redaction_uncovered", Warning,
-            cause: "In a preview: a redaction misses its footage in some frames, so the [render fails](#render-failures)",
             remedy: "Let it start and end with the footage, or put both into one scene";
         TextOffCanvas = "text_off_canvas", Warning,
             cause: "Text at rest, or its background, crosses an edge of the canvas",
