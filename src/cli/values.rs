@@ -11,7 +11,9 @@ use serde_json::{Value, json};
 use super::api::{ApiError, describe};
 use super::envelope::json_rows;
 use super::local_files::local_path;
-use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, WarningCode};
+use crate::composition::{
+    Dialect, Json, Limits, Violation, ViolationCode, Warning, WarningCode, validate_request,
+};
 
 /// Values of a template's variables.
 #[derive(Debug, Args)]
@@ -333,7 +335,18 @@ impl ValueFlags {
         let expanded = expand(&template, &[&values], missing)
             .map_err(|violations| invalid(unfilled.explain(violations)))?
             .with_unfilled(unfilled);
-        Ok((serde_json::to_vec(expanded.json.value())?, Some(expanded)))
+        // The server gets only the expansion, so the template is judged here. A violation is left to it.
+        if missing == Missing::Reject
+            && !expanded.warnings().is_empty()
+            && let Ok(validated) = validate_request(&expanded.as_request(), &Limits::none())
+        {
+            let failures = expanded.failures(&validated.composition, &[]);
+            if !failures.is_empty() {
+                return Err(invalid(failures));
+            }
+        }
+        let body = serde_json::to_vec(expanded.as_request().value())?;
+        Ok((body, Some(expanded)))
     }
 }
 
@@ -365,7 +378,25 @@ pub(super) fn locate_warnings(response: &mut Value, expanded: Option<&Expanded>)
 pub(super) fn add_warnings(response: &mut Value, expanded: Option<&Expanded>) {
     if let (Some(Value::Array(warnings)), Some(expanded)) = (response.get_mut("warnings"), expanded)
     {
-        warnings.retain(|warning| warning["code"] != WarningCode::PlaceholderIgnored.as_str());
+        let placeholders = [
+            WarningCode::PlaceholderIgnored,
+            WarningCode::PlaceholderUnfilled,
+        ];
+        let is_own = |warning: &Value| {
+            let mut own = expanded.warnings().iter();
+            own.any(|own| warning["code"] == own.code && warning["path"] == own.path)
+        };
+        warnings.retain(|warning| {
+            !is_own(warning)
+                && placeholders
+                    .iter()
+                    .all(|code| warning["code"] != code.as_str())
+        });
+        for warning in warnings.iter_mut() {
+            if warning["code"] == WarningCode::UnitMistaken.as_str() {
+                warning["code"] = WarningCode::SuspiciousUnit.as_str().into();
+            }
+        }
         warnings.splice(
             ..0,
             expanded.warnings().iter().map(|warning| json!(warning)),

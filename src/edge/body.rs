@@ -265,6 +265,10 @@ pub(crate) struct WarningBody {
     /// End of the affected output range in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) to: Option<f64>,
+    /// True if a render fails for it. A preview lists such warnings, and draws the frame.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub(crate) fails: bool,
 }
 
 /// Time spent in each stage of a render; null until the stage has finished.

@@ -411,9 +411,19 @@ pub(super) fn merged_warnings(accepted: &[Warning], probed: &[Warning]) -> Vec<W
         .iter()
         .map(|warning| (&warning.path, &warning.code))
         .collect();
+    // Validation leaves it to the render whether some of its warnings are failures.
+    let is_replaced = |warning: &Warning| {
+        probed.iter().any(|failure| {
+            failure.path == warning.path
+                && failure
+                    .fallback_code()
+                    .is_some_and(|code| code.as_str() == warning.code)
+        })
+    };
     let probed = probed.iter();
     accepted
         .iter()
+        .filter(|warning| !is_replaced(warning))
         .chain(probed.filter(|warning| !known.contains(&(&warning.path, &warning.code))))
         .map(WarningBody::from)
         .collect()
@@ -427,6 +437,7 @@ impl From<&Warning> for WarningBody {
             message: warning.message.clone(),
             from: warning.from,
             to: warning.to,
+            fails: warning.fails,
         }
     }
 }

@@ -312,7 +312,12 @@ impl ApiError {
         error
     }
 
-    /// The same, for a type that uploads cannot have.
+    /// The codes of its details.
+    pub(crate) fn detail_codes(&self) -> impl Iterator<Item = &str> + Clone {
+        self.details.iter().map(|detail| detail.code.as_str())
+    }
+
+    /// A violation of a type that uploads cannot have.
     #[must_use]
     pub(crate) fn of_unsupported_type(self, message: &str) -> Self {
         Self {

@@ -107,9 +107,22 @@ pub(crate) struct JudgedBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub(crate) other_row: Option<usize>,
+    /// True if the output would be wrong: a preview draws it, but a render, or that row of a batch, fails.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    fails: bool,
 }
 
 impl JudgedBody {
+    /// A warning, which is an error if a render is rejected for it.
+    fn of_render(warning: Warning) -> Self {
+        if warning.fails {
+            Self::error(warning)
+        } else {
+            warning.into()
+        }
+    }
+
     /// An error whose code is not that of a violation.
     pub(super) fn error(finding: Warning) -> Self {
         Self {
@@ -446,7 +459,8 @@ pub(super) fn judge(
         shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {
             Ok(mut validated) => {
-                validated.warnings = expanded.all_warnings(validated.warnings);
+                validated.warnings =
+                    expanded.all_warnings(&validated.composition, validated.warnings);
                 Ok((validated, expanded))
             }
             Err(violations) => Err(expanded.blame(violations)),
@@ -461,13 +475,16 @@ pub(super) fn judge(
             _ => None,
         };
         let judged = judged.and_then(|(validated, _)| edge.if_isolated(validated));
-        let judged = match judged.map(|validated| validated.warnings) {
-            Ok(warnings) => Ok(warnings.into_iter().map(JudgedBody::from).collect()),
-            Err(violations) => Err(violations.into_iter().map(JudgedBody::from).collect()),
+        let violations: Vec<_> = match judged {
+            Ok(validated) => {
+                let warnings = validated.warnings.into_iter();
+                warnings.map(JudgedBody::of_render).collect()
+            }
+            Err(violations) => violations.into_iter().map(JudgedBody::from).collect(),
         };
         let findings = DryRunBody {
-            valid: judged.is_ok(),
-            violations: judged.unwrap_or_else(|violations| violations),
+            valid: violations.iter().all(|one| one.severity != "error"),
+            violations,
             expanded: shown.map(Json::into_value),
         };
         return Ok(Judged::Findings { findings, cost });
@@ -577,6 +594,7 @@ impl From<Detail> for JudgedBody {
             message: detail.message,
             suggestion: detail.suggestion,
             other_row: detail.other_row,
+            fails: false,
         }
     }
 }
@@ -590,6 +608,7 @@ impl From<Warning> for JudgedBody {
             message: warning.message,
             suggestion: None,
             other_row: None,
+            fails: warning.fails,
         }
     }
 }

@@ -258,6 +258,7 @@ mod tests {
                 message: String::new(),
                 from: None,
                 to: Some(1.5),
+                fails: true,
             }],
         };
         let arrived = passed(Ok(preview.clone())).unwrap();

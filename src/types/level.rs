@@ -10,7 +10,7 @@ use super::Level;
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(23);
+    pub const NEWEST: Self = Self(24);
     /// The level of the previous release. Below it, a cluster only replays its log and waits for the raise.
     pub const SERVING: Self = Self(22);
     /// The level of a new log, and of builds without levels.
@@ -82,6 +82,8 @@ impl Level {
     pub const RENEWAL: Self = Self(23);
     /// The state records that an API key has existed.
     pub const FORMER_KEYS: Self = Self(23);
+    /// A row that fails for its own values does not count towards the early failures of its batch.
+    pub const ROW_FAILURES: Self = Self(24);
 
     /// The level, if this build supports it.
     ///

@@ -272,15 +272,17 @@ pub(super) fn prepare(
             tools.settings().pixels,
             order.max_render_pixels,
         );
+        let is_preview = probed.composition.is_preview;
         (probed.composition, probed.warnings) =
             late::validate_render(late, &decision.numbers, &limits)?;
+        probed.composition.is_preview = is_preview;
         probed.warnings.extend(decision.warnings);
         speech::write_json(&order.out.join(late::NUMBERS_FILE), &decision.numbers)?;
     }
     let mut known = resolve(tools, probed, &[], limits, run)?;
     known
         .timeline
-        .check_warnings(&known.warnings)
+        .check_warnings(&mut known.warnings)
         .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);

@@ -156,6 +156,7 @@ pub(super) fn preview(
             None => draw(number)?,
         };
         warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
+        timeline.judge(&mut warnings);
         // Both take a while, and neither needs the other.
         let (digests, file) = thread::scope(|scope| {
             let digests = scope.spawn(|| {

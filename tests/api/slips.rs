@@ -58,34 +58,14 @@ async fn wrong_units_are_reported_with_the_intended_value() {
     let effects = json!({"effects": [{"type": "sepia", "intensity": 0.5}]});
     assert_warns(&[
         (
-            text(&json!({"opacity": 0.8})),
-            "suspicious_unit elements[0].opacity",
-            "80?",
-        ),
-        (
-            text(&json!({"keyframes": {"opacity": [{"time": 0, "value": 0}, {"time": 0.5, "value": 1}]}})),
-            "suspicious_unit elements[0].keyframes.opacity",
-            "100?",
-        ),
-        (
             text(&json!({"x_scale": 1.5})),
             "suspicious_unit elements[0].x_scale",
             "150?",
         ),
         (
-            text(&json!({"stroke_width": 3, "stroke_color": "#000000"})),
-            "suspicious_unit elements[0].stroke_width",
-            "0.075",
-        ),
-        (
             text(&json!({"leading": 48})),
             "suspicious_unit elements[0].leading",
             "1.2",
-        ),
-        (
-            video(&json!({"volume": 0.3})),
-            "suspicious_unit elements[0].volume",
-            "30?",
         ),
         (
             video(&json!({"width": 0.5})),

@@ -238,7 +238,8 @@ pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scen
         let pictures = pictures_of(&shown, &timeline, &files, &mut stage);
         (shown.scene, pictures)
     });
-    (only.is_some() || timeline.check_warnings(&warnings).is_ok()).then(|| staged.collect())
+    (only.is_some() || timeline.check_warnings(&mut warnings.clone()).is_ok())
+        .then(|| staged.collect())
 }
 
 /// The picture of each layer. The reference draws nested scenes.

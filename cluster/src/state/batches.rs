@@ -16,6 +16,24 @@ use crate::model::{
 pub const MAX_OPEN_BATCHES: usize = 100;
 /// Failed rows that end a batch in which none has completed.
 const MAX_EARLY_FAILURES: u32 = 10;
+/// The failures that the values of one row cause, which say nothing about the others. A change needs a new level.
+const ROW_FAILURES: [&str; 15] = [
+    "speech_cut_off",
+    "words_unspoken",
+    "speech_truncated",
+    "text_too_long",
+    "text_empty",
+    "placeholder_unfilled",
+    "glyph_unavailable",
+    "unit_mistaken",
+    "preset_not_found",
+    "cuts_after_end",
+    "qr_unreadable",
+    "source_incomplete",
+    "image_incomplete",
+    "audio_undecodable",
+    "person_not_found",
+];
 
 /// A batch, as applied.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -213,8 +231,21 @@ impl State {
         if batch.status == JobStatus::Queued && status != JobStatus::Queued {
             batch.status = JobStatus::Processing;
         }
+        let is_of_row = |job: &JobId| {
+            let error = self.jobs.get(job).and_then(|job| job.error.as_ref());
+            self.level >= Level::ROW_FAILURES
+                && error.is_some_and(|error| ROW_FAILURES.contains(&error.code.as_str()))
+        };
+        let excused = || {
+            let rows = batch.rows.values().filter(|(job, _)| is_of_row(job));
+            u32::try_from(rows.count()).unwrap_or(u32::MAX)
+        };
+        let is_hopeless = render.error.is_some()
+            && batch.completed == 0
+            && !is_of_row(&job)
+            && batch.failed.saturating_sub(excused()) >= MAX_EARLY_FAILURES;
         match &render.error {
-            Some(error) if batch.completed == 0 && batch.failed >= MAX_EARLY_FAILURES => {
+            Some(error) if is_hopeless => {
                 let message = format!(
                     "{MAX_EARLY_FAILURES} rows failed before any completed; the last: {}",
                     error.message

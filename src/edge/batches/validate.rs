@@ -163,8 +163,14 @@ impl Totals {
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;
+        // What a value causes fails only its row, when that is rendered.
+        let mut failures = expanded.failures(&composition, &warnings);
+        failures.retain(|failure| !expanded.is_of_value(&failure.path));
+        if !failures.is_empty() {
+            return Err(failures);
+        }
         self.claim_names(draft, &expanded, &composition)?;
-        for mut warning in expanded.all_warnings(warnings) {
+        for mut warning in expanded.all_warnings(&composition, warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self
                     .warnings

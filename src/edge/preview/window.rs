@@ -29,8 +29,5 @@ pub(super) fn check(
     }
     let checked = edge.check_expanded(workspace, &expanded, base, None)?;
     edge.refuse_if_draining()?;
-    match width.filter(|_| has_late_format) {
-        Some(width) => checked.with_preview_width(width),
-        None => Ok(checked),
-    }
+    checked.into_preview(width.filter(|_| has_late_format))
 }

@@ -196,7 +196,7 @@ pub(super) fn findings(
             .map_err(|violations| expanded.blame(violations))
         {
             Ok(validated) => Ok(expanded
-                .all_warnings(validated.warnings)
+                .all_warnings(&validated.composition, validated.warnings)
                 .into_iter()
                 .map(JudgedBody::from)
                 .collect()),

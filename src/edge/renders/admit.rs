@@ -55,9 +55,14 @@ pub(crate) struct Checked {
 }
 
 impl Checked {
-    /// Stores the `width` of a window's preview, to which the render node reduces a canvas that a source decides.
-    pub(crate) fn with_preview_width(mut self, width: u32) -> Result<Self, ApiError> {
-        self.bytes = amended(&self.bytes, |request| request.preview_width = Some(width))?;
+    /// Makes it the preview of a window, which only lists its failures. The render node reduces a canvas that a source
+    /// decides to `width`.
+    pub(crate) fn into_preview(mut self, width: Option<u32>) -> Result<Self, ApiError> {
+        self.violations.clear();
+        self.bytes = amended(&self.bytes, |request| {
+            request.is_preview = true;
+            request.preview_width = width;
+        })?;
         Ok(self)
     }
 
@@ -132,17 +137,19 @@ impl Edge {
     ) -> Result<Checked, ApiError> {
         let invalid = |violations| ApiError::validation(expanded.blame(violations));
         let validated = self.validate(workspace, &expanded.json).map_err(invalid)?;
-        let violations = expanded.blame(validated.violations());
         let Validated {
             composition,
             warnings,
             ..
         } = validated;
+        let violations = expanded.failures(&composition, &warnings);
+        let mut warnings = [expanded.warnings(), &warnings].concat();
+        composition.judge(&mut warnings);
         let prefix = self.destination_prefix(workspace, &composition);
         let canonical = serde_json::from_slice(&canonical_bytes(&expanded.json))
             .map_err(|error| ApiError::unexpected("parse a canonicalised request", error))?;
         let request = RequestObject {
-            warnings: [expanded.warnings(), &warnings].concat(),
+            warnings,
             public_url: base,
             is_transcription: task_type.is_some_and(|task_type| task_type != REMOVE_BACKGROUND),
             destination_prefix: prefix.map_err(|violation| invalid(vec![violation]))?,

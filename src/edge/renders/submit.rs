@@ -10,7 +10,7 @@ use cluster::state::Job;
 
 use super::admit::{Admitted, Checked, admit};
 use crate::body::RenderBody;
-use crate::composition::{Dialect, Json};
+use crate::composition::{Json, WarningCode};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, created, replayed};
 use crate::error::{ApiError, Code};
@@ -20,7 +20,7 @@ use crate::plan::RequestObject;
 use crate::renders::as_of;
 use crate::store::StoreError;
 use crate::telemetry::metrics::{self, Submission as Submitted};
-use crate::template::Template;
+use crate::template::{Expanded, Template};
 
 /// Submit a composition for rendering.
 ///
@@ -118,9 +118,18 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
     let check = move || {
         let request = RequestObject::from_bytes(&kept)
             .map_err(|error| ApiError::unexpected("read a stored request", (id, error)))?;
-        let template =
-            Template::new(request.composition, Dialect::Native).map_err(ApiError::validation)?;
-        shared.check_render(&owner, &template, &[], request.public_url)
+        // The stored request is expanded, so its values look like literals, and an empty one no longer shows.
+        let mut empty = request.warnings;
+        empty.retain(|warning| warning.code == WarningCode::TextEmpty.as_str());
+        let json = Json::parse(request.composition.to_string().as_bytes())
+            .map_err(|error| ApiError::unexpected("parse a stored request", (id, error)))?;
+        let expanded = Expanded::verbatim(json, empty);
+        let checked = shared.check_expanded(&owner, &expanded, request.public_url, None)?;
+        if request.is_preview {
+            checked.into_preview(request.preview_width)
+        } else {
+            Ok(checked)
+        }
     };
     let request = edge.pool.run(&job.workspace, check).await??;
     match admit(edge, &job.workspace, request, None, None)
@@ -135,10 +144,27 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
 
 fn count_refusal(error: &ApiError) {
     match error.code() {
-        Code::ValidationFailed => metrics::submission(Submitted::Invalid),
+        Code::ValidationFailed => {
+            metrics::submission(Submitted::Invalid);
+            metrics::operations::rejection(error.detail_codes());
+        }
         Code::IdempotencyConflict => metrics::submission(Submitted::Conflict),
         Code::QuotaExceeded => metrics::submission(Submitted::OverQuota),
         Code::QueueFull => metrics::submission(Submitted::QueueFull),
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::composition::{WarningCode, WarningSeverity};
+    use crate::telemetry::metrics::operations::WRONG_OUTPUT_CODES;
+
+    #[test]
+    fn the_metrics_know_every_code_of_a_wrong_output() {
+        let codes = WarningCode::ALL.iter();
+        let failures = codes.filter(|code| code.severity() == WarningSeverity::Failure);
+        let failures: Vec<_> = failures.map(|code| code.as_str()).collect();
+        assert_eq!(failures, WRONG_OUTPUT_CODES);
     }
 }

@@ -7,6 +7,7 @@ mod check;
 mod contract;
 mod counter;
 mod easing;
+mod failures;
 mod fields;
 pub(crate) mod generated_path;
 mod json;
@@ -56,6 +57,7 @@ pub use contract::{
 };
 pub use contract::{OffsetRotate, Vertex};
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
+pub use failures::Allowed;
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]
 pub(crate) use fields::object::example;

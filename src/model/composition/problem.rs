@@ -45,13 +45,12 @@ pub enum ViolationCode {
     UnsupportedCombination,
     /// More than the server's limits allow.
     LimitExceeded,
-    /// A backdrop filter is below the footage that it is meant for.
-    FilterHidden,
-    /// A redaction would miss its footage in some frames.
-    RedactionUncovered,
+    /// The output would be wrong.
+    #[serde(untagged)]
+    Failure(WarningCode),
 }
 
-/// Something a client should know that stops nothing.
+/// Something a client should know about an output.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Warning {
     /// Where, like `elements[1]`; empty for the whole.
@@ -66,6 +65,9 @@ pub struct Warning {
     /// Seconds of the output where it ends.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub to: Option<f64>,
+    /// Whether a render fails for it. Only [`Composition::judge`](super::Composition::judge) sets this.
+    #[serde(skip_serializing_if = "std::ops::Not::not", default)]
+    pub fails: bool,
 }
 
 impl Warning {
@@ -77,6 +79,7 @@ impl Warning {
             message: message.into(),
             from: None,
             to: None,
+            fails: false,
         }
     }
 
@@ -94,21 +97,6 @@ impl Warning {
     ) -> Self {
         let [from, to] = [span.0, span.1].map(|time| (time.as_f64() * 1000.0).round() / 1000.0);
         Self::of(path, code, format!("from {from} s to {to} s, {message}")).between(from, to)
-    }
-
-    /// The violation that it is for a render, if only a preview can go on with it.
-    pub(crate) fn violation(&self) -> Option<Violation> {
-        let code = match WarningCode::parse(&self.code)? {
-            WarningCode::FilterHidden => ViolationCode::FilterHidden,
-            WarningCode::RedactionUncovered => ViolationCode::RedactionUncovered,
-            _ => return None,
-        };
-        Some(Violation {
-            path: self.path.clone(),
-            code,
-            message: self.message.clone(),
-            suggestion: None,
-        })
     }
 
     /// The same, about a part of the output, in seconds.

@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-/// How a warning counts in a batch's proofs.
+/// How a warning counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WarningSeverity {
     /// The output is known to be wrong, so a render fails unless it allows the code.
@@ -33,6 +33,9 @@ macro_rules! warning_codes {
         }
 
         impl WarningCode {
+            /// Every code.
+            pub const ALL: &[Self] = &[$($(Self::$name,)+)+];
+
             /// The code in the API.
             pub const fn as_str(self) -> &'static str {
                 match self {
@@ -48,7 +51,8 @@ macro_rules! warning_codes {
                 }
             }
 
-            fn severity(self) -> WarningSeverity {
+            /// How it counts.
+            pub fn severity(self) -> WarningSeverity {
                 const SEVERITIES: &[WarningSeverity] = &[$($(WarningSeverity::$severity,)+)+];
                 SEVERITIES[self as usize]
             }
@@ -60,6 +64,19 @@ macro_rules! warning_codes {
             $(($heading, &[$(tests::Row { code: $code, cause: $cause, remedy: $remedy },)+]),)+
         ];
     };
+}
+
+impl serde::Serialize for WarningCode {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.as_str())
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for WarningCode {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let code = String::deserialize(deserializer)?;
+        Self::parse(&code).ok_or_else(|| serde::de::Error::custom("unknown warning code"))
+    }
 }
 
 warning_codes! {
@@ -134,7 +151,7 @@ warning_codes! {
             cause: "A batch's CSV is not Unicode, and was read in a guessed encoding",
             remedy: "Set `charset`, or save it as UTF-8";
         SuspiciousValue = "suspicious_value", Warning,
-            cause: "A required text or list is empty, a number is drawn without its zeros, or a [cell or row](batches.md#csv) looks wrong; it is used as given",
+            cause: "A required list, or a required text that is not drawn, is empty, a number is drawn without its zeros, or a [cell or row](batches.md#csv) looks wrong; it is used as given",
             remedy: "Correct the data, or the variable's type or default";
         UnusedData = "unused_data", Warning,
             cause: "No variable reads a [column that seems meant for one](batches.md#unused-data), or a number is shown in another currency than its own",
@@ -143,7 +160,7 @@ warning_codes! {
             cause: "A batch with `skip_invalid` has [invalid rows](batches.md#invalid-rows), and renders only the others",
             remedy: "Correct the rows that the manifest lists as `invalid`";
         PlaceholderIgnored = "placeholder_ignored", Warning,
-            cause: "`{name}`, a Jinja statement, or `{{name}}` without `variables`, is drawn as it is",
+            cause: "A Jinja statement is drawn as it is, or a placeholder that is escaped or in a monospaced family",
             remedy: "Use double braces, and declare the variable";
         SuspiciousExpression = "suspicious_expression", Warning,
             cause: "`{{- n }}` negates its value, `plural` has a form that the locale never uses, text is ordered against time, or the template calls `warn`",
@@ -209,7 +226,7 @@ warning_codes! {
             cause: "The link or Wi-Fi, contact or email record in a [QR code](elements/shape.md#qr-codes) is malformed; it is encoded as given",
             remedy: "Apply the `trim` filter to a link, or `qr_escape` to the values of a record";
         SuspiciousUnit = "suspicious_unit", Warning,
-            cause: "A factor in a percent field (`opacity: 0.8`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`stroke_width: 3`, `gap: 8`); the value is used as given",
+            cause: "A factor in a percent field (`scale: 1.5`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`leading: 48`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";
         FieldWithoutEffect = "field_without_effect", Warning,
             cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is an opaque video, image or gradient, a luminance mask is black, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
@@ -269,7 +286,7 @@ warning_codes! {
             cause: "The element or the output ends before the counter's `length`",
             remedy: "Shorten or remove `length`";
         ValueRounded = "value_rounded", Warning,
-            cause: "A counter's `to_value` has decimals, but `decimals` is not set",
+            cause: "A computed value of a counter, or that of a clock or a `stepped` counter, has decimals, but `decimals` is not set",
             remedy: "Set `decimals`";
         StylesIgnored = "styles_ignored", Warning,
             cause: "The styles and positions of an ASS file are not used",

@@ -27,6 +27,9 @@ pub struct RequestObject {
     /// The result is the transcript of the composition's captions, and the audio of its speech if it has any.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_transcription: bool,
+    /// It is the preview of a window, which only lists its failures.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_preview: bool,
     /// The `width` of a window's preview, which gives a scale only once the canvas is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview_width: Option<u32>,
@@ -64,6 +67,7 @@ impl RequestObject {
             public_url: String::new(),
             destination_prefix: String::new(),
             is_transcription: false,
+            is_preview: false,
             preview_width: None,
             accepts_image: false,
             own_files: BTreeMap::new(),

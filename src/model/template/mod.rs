@@ -37,6 +37,9 @@ mod links;
 #[cfg(test)]
 mod list_tests;
 mod list_values;
+#[cfg(test)]
+mod literal_tests;
+mod literals;
 mod mapping;
 mod marks;
 mod masks;
@@ -102,7 +105,8 @@ use self::origins::{Origin, Origins};
 use self::shared_values::SharedValues;
 use self::variables::{Kind, Variables};
 use crate::composition::{
-    Dialect, Json, Limits, Named, SCHEMA_FIELD, Violation, ViolationCode, Warning, member, validate,
+    Composition, Dialect, Json, Limits, Named, SCHEMA_FIELD, Violation, ViolationCode, Warning,
+    member, validate,
 };
 
 const MAX_VIOLATIONS: usize = 100;
@@ -184,8 +188,8 @@ impl Template {
         if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
             body["dialect"] = dialect.name().into();
         }
-        let mut warnings = Vec::new();
-        slips::literal_placeholders(&body, "", variables.as_ref(), &mut warnings);
+        let warnings = literals::check(&body, variables.as_ref());
+        literals::set_decimals(&mut body, |written| written);
         let mut drawn = BTreeSet::new();
         let mut expressions = Expressions::default();
         if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
@@ -281,16 +285,7 @@ impl Template {
             return Err(unfilled.explain(errors));
         }
         let Some(variables) = &self.variables else {
-            return Ok(Expanded {
-                json: self.body.clone(),
-                origins: Origins::default(),
-                filled: Filled::new(),
-                fuel: 0,
-                notes: Notes {
-                    warnings: self.warnings.clone(),
-                    ..Notes::default()
-                },
-            });
+            return Ok(Expanded::verbatim(self.body.clone(), self.warnings.clone()));
         };
         let mut expansion = Expansion::new(
             &values,
@@ -397,6 +392,20 @@ impl Template {
 }
 
 impl Expanded {
+    /// A composition that needs no expansion, or no further one. `warnings` are those that it no longer shows.
+    pub fn verbatim(json: Json, warnings: Vec<Warning>) -> Self {
+        Self {
+            json,
+            origins: Origins::default(),
+            filled: Filled::new(),
+            fuel: 0,
+            notes: Notes {
+                warnings,
+                ..Notes::default()
+            },
+        }
+    }
+
     /// The fuel that its expressions consumed.
     pub fn fuel(&self) -> u64 {
         self.fuel
@@ -432,9 +441,27 @@ impl Expanded {
         &self.notes.warnings
     }
 
-    /// Those, followed by the composition's `warnings` with the template's paths.
-    pub fn all_warnings(&self, warnings: Vec<Warning>) -> Vec<Warning> {
-        [self.warnings(), &self.locate(warnings)].concat()
+    /// Those, followed by the `warnings` of its `composition` with the template's paths. All are judged.
+    pub fn all_warnings(&self, composition: &Composition, warnings: Vec<Warning>) -> Vec<Warning> {
+        let mut all = [self.warnings(), &self.locate(warnings)].concat();
+        composition.judge(&mut all);
+        all
+    }
+
+    /// What a render is rejected for, among its own warnings and the judged `warnings` of its `composition`.
+    pub fn failures(&self, composition: &Composition, warnings: &[Warning]) -> Vec<Violation> {
+        let own = self.all_warnings(composition, Vec::new());
+        let mut failures: Vec<_> = own.iter().filter_map(Warning::violation).collect();
+        let others: Vec<_> = warnings.iter().filter_map(Warning::violation).collect();
+        if !others.is_empty() {
+            failures.extend(self.blame(others));
+        }
+        failures
+    }
+
+    /// Whether the blamed `path` is that of a value, or of a field that values went into.
+    pub fn is_of_value(&self, path: &str) -> bool {
+        path.starts_with("values.") || self.filled.keys().any(|field| field.starts_with(path))
     }
 
     /// Gives warnings the template's paths.

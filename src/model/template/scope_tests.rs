@@ -486,7 +486,7 @@ fn lints_see_through_names_and_nested_repeats() {
         (
             "{cell.v}",
             json!([]),
-            "placeholder_ignored elements[0].elements[0].text",
+            "placeholder_unfilled elements[0].elements[0].text",
         ),
         (
             "a",

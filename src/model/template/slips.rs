@@ -5,8 +5,8 @@ use std::collections::HashSet;
 use serde_json::Value;
 
 use super::notation::{self, Mark};
-use super::variables::{Kind, Variable, Variables, is_name};
-use super::{MAX_VIOLATIONS, Template, Values, expression};
+use super::variables::{Kind, Variable, Variables};
+use super::{MAX_VIOLATIONS, Template, Values};
 use crate::composition::{Warning, WarningCode, item, member};
 
 pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, format it, as in {{ price|number(2) }}, or make the variable a text";
@@ -51,78 +51,6 @@ pub(super) fn pile_up(container: &Value, copies: &[Value]) -> bool {
 /// The path of a value without the index of its list item.
 pub(super) fn unindexed(path: &str) -> String {
     path.split(['[', ']']).step_by(2).collect()
-}
-
-/// Finds drawn text that looks like a placeholder but is none, in a composition, an element or a span.
-pub(super) fn literal_placeholders(
-    container: &Value,
-    path: &str,
-    variables: Option<&Variables>,
-    warnings: &mut Vec<Warning>,
-) {
-    let counter = &container["counter"];
-    for (field, text) in [
-        ("text", &container["text"]),
-        ("speech.text", &container["speech"]["text"]),
-        ("qr", &container["qr"]),
-        ("script", &container["script"]),
-        ("counter.prefix", &counter["prefix"]),
-        ("counter.suffix", &counter["suffix"]),
-    ] {
-        let text = text.as_str().unwrap_or_default();
-        let mut braced = text
-            .split('{')
-            .skip(1)
-            .filter_map(|rest| rest.split_once('}'))
-            .map(|(name, after)| (name.trim(), after.starts_with('}')));
-        let (is_found, message) = match variables {
-            Some(_) if text.contains("{% end") => (
-                true,
-                "a Jinja statement is drawn as it is; write {{ a if condition else b }}, or use repeat",
-            ),
-            Some(variables) => (
-                braced.any(|(name, is_double)| !is_double && is_declared(variables, name)),
-                "a variable's name in single braces is drawn as it is; write {{name}}",
-            ),
-            None => (
-                braced.any(|(name, is_double)| is_double && is_placeholder(name)),
-                "a placeholder is drawn as it is, because the composition has no variables; declare it there",
-            ),
-        };
-        if is_found && warnings.len() < MAX_VIOLATIONS {
-            warnings.push(Warning::of(
-                format!("{path}.{field}"),
-                WarningCode::PlaceholderIgnored,
-                message,
-            ));
-        }
-    }
-    for list in ["elements", "spans"] {
-        for (index, child) in container[list].as_array().into_iter().flatten().enumerate() {
-            literal_placeholders(
-                child,
-                &item(&member(path, list), index),
-                variables,
-                warnings,
-            );
-        }
-    }
-}
-
-/// Whether text in double braces is a name, or an expression with a word in it.
-fn is_placeholder(text: &str) -> bool {
-    text.split('.').all(is_name)
-        || text.contains(char::is_alphabetic) && expression::parse(text).is_ok()
-}
-
-/// Whether `name` is a variable, or has the form `alias.field` for a field of a list.
-fn is_declared(variables: &Variables, name: &str) -> bool {
-    match name.split_once('.') {
-        Some((_, field)) => variables.0.iter().any(
-            |variable| matches!(&variable.kind, Kind::List(fields) if fields.get(field).is_some() || is_declared(fields, name)),
-        ),
-        None => variables.get(name).is_some(),
-    }
 }
 
 /// A URL within another one follows a slash or `=`, and one of a list follows a separator.

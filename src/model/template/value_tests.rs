@@ -204,7 +204,7 @@ fn templates_and_values_that_are_probably_not_meant_are_reported() {
     stack["groups"] = json!([{"id": "g", "member_ids": ["a"], "layout": {}}]);
     let text = |text| json!([{"type": "text", "text": text}]);
     for (request, values, expected) in [
-        (card(), json!({"city": ""}), "suspicious_value values.city"),
+        (card(), json!({"city": "A"}), ""),
         (
             card(),
             json!({"city": "A", "price": "19.90"}),
@@ -213,18 +213,18 @@ fn templates_and_values_that_are_probably_not_meant_are_reported() {
         (
             listed(&text("Hi {name}")),
             json!({}),
-            "placeholder_ignored elements[0].text",
+            "placeholder_unfilled elements[0].text",
         ),
         (
             json!({"elements": text("Hi {{ name }}")}),
             json!({}),
-            "placeholder_ignored elements[0].text",
+            "placeholder_unfilled elements[0].text",
         ),
         (listed(&text("{x} {{name}} \\{{name}}")), json!({}), ""),
         (
             json!({"elements": [{"type": "shape", "qr": "{{link}}"}]}),
             json!({}),
-            "placeholder_ignored elements[0].qr",
+            "placeholder_unfilled elements[0].qr",
         ),
         (pile, json!({}), "copies_overlap elements[0].repeat"),
         (stack, json!({}), ""),

@@ -6,6 +6,7 @@ use metrics::{
     Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 
+const REJECTIONS: &str = "framelane_rejections_total";
 const RENDERS: &str = "framelane_renders_total";
 const RENDER_SECONDS: &str = "framelane_render_seconds";
 const QUEUE_SECONDS: &str = "framelane_render_queue_seconds";
@@ -49,8 +50,32 @@ const LOOPS: [&str; 15] = [
     "heartbeat",
 ];
 
+/// The codes of outputs that would be wrong, for which a request is rejected or a render fails.
+pub const WRONG_OUTPUT_CODES: [&str; 20] = [
+    "speech_cut_off",
+    "words_unspoken",
+    "speech_truncated",
+    "text_too_long",
+    "text_empty",
+    "placeholder_unfilled",
+    "glyph_unavailable",
+    "font_not_installed",
+    "unit_mistaken",
+    "preset_not_found",
+    "cuts_after_end",
+    "element_covered",
+    "clips_overlap",
+    "qr_unreadable",
+    "source_incomplete",
+    "image_incomplete",
+    "audio_undecodable",
+    "person_not_found",
+    "filter_hidden",
+    "redaction_uncovered",
+];
+
 /// Failure codes come from workers, so any other is counted as `other`.
-const FAILURE_CODES: [&str; 15] = [
+const FAILURE_CODES: [&str; 13] = [
     "source_not_found",
     "source_forbidden",
     "source_unreachable",
@@ -59,8 +84,6 @@ const FAILURE_CODES: [&str; 15] = [
     "import_unsupported",
     "font_unavailable",
     "speech_provider_failed",
-    "filter_hidden",
-    "redaction_uncovered",
     "limit_exceeded",
     "quota_exceeded",
     "storage_unavailable",
@@ -70,6 +93,10 @@ const FAILURE_CODES: [&str; 15] = [
 
 /// Describes the metrics. Counters of rare events start at 0, or `increase()` would miss their first event.
 pub(super) fn register() {
+    describe_counter!(
+        REJECTIONS,
+        "Submissions that were rejected for a wrong output, by code"
+    );
     describe_counter!(RENDERS, "Finished renders, by status and error code");
     describe_histogram!(
         RENDER_SECONDS,
@@ -154,11 +181,11 @@ pub(super) fn register() {
     for name in LOOPS {
         counter!(LOOP_FAILURES, "loop" => name).increment(0);
     }
-    let failures = FAILURE_CODES.map(|code| ("failed", code));
-    for (status, code) in failures
-        .into_iter()
-        .chain([("completed", ""), ("cancelled", "")])
-    {
+    for code in WRONG_OUTPUT_CODES {
+        counter!(REJECTIONS, "code" => code).increment(0);
+    }
+    let failures = failure_codes().map(|code| ("failed", code));
+    for (status, code) in failures.chain([("completed", ""), ("cancelled", "")]) {
         counter!(RENDERS, "status" => status, "code" => code).increment(0);
     }
     for cause in ["task", "idle", "revoked"] {
@@ -170,6 +197,19 @@ pub(super) fn register() {
     counter!(super::STORE_ERRORS, "caller" => "edge").increment(0);
 }
 
+fn failure_codes() -> impl Iterator<Item = &'static str> {
+    FAILURE_CODES.into_iter().chain(WRONG_OUTPUT_CODES)
+}
+
+/// A submission was rejected with details of these `codes`.
+pub fn rejection<'a>(codes: impl Iterator<Item = &'a str> + Clone) {
+    for code in WRONG_OUTPUT_CODES {
+        if codes.clone().any(|found| found == code) {
+            counter!(REJECTIONS, "code" => code).increment(1);
+        }
+    }
+}
+
 /// `duration` is `None` for a render that never started.
 pub fn render_finished(
     status: &'static str,
@@ -178,8 +218,7 @@ pub fn render_finished(
     duration: Option<Duration>,
 ) {
     let code = code.map_or("", |code| {
-        FAILURE_CODES
-            .into_iter()
+        failure_codes()
             .find(|known| *known == code)
             .unwrap_or("other")
     });

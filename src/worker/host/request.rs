@@ -16,6 +16,8 @@ pub(super) struct Request {
     /// With `late`, a stand-in.
     pub(super) composition: Composition,
     pub(super) late: Option<LateRequest>,
+    /// What the edge found wrong with a row of a batch, which it cannot reject.
+    pub(super) failure: Option<Failure>,
     pub(super) is_transcription: bool,
     pub(super) has_default_size: bool,
     own_files: BTreeMap<String, OwnFile>,
@@ -43,12 +45,17 @@ impl Request {
             let path = first.map(|violation| violation.path.as_str());
             failure::passing("engine_error", message, path)
         })?;
+        validated.composition.is_preview = request.is_preview;
+        let failure = validated.composition.failure(&request.warnings);
+        let failure =
+            failure.map(|one| failure::permanent(&one.code, one.message.clone(), Some(&one.path)));
         if let Some(late) = &mut validated.late {
             request.apply_options(late, &mut validated.composition);
         }
         Ok(Self {
             composition: validated.composition,
             late: validated.late,
+            failure,
             is_transcription: request.is_transcription,
             has_default_size: Timeline::has_default_size(json.value()),
             own_files: request.own_files,

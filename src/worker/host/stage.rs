@@ -268,6 +268,9 @@ async fn prepare(
 ) -> Result<(Order, Option<LateRequest>), Failure> {
     let shared = files.shared;
     let request = Request::read(&*shared.store, &assignment.request).await?;
+    if let Some(failure) = request.failure {
+        return Err(failure);
+    }
     let composition = &request.composition;
     if let Some(pin) = people::pin(shared, assignment, composition)? {
         return Ok((finished(files.dirs, pin).await?, None));

@@ -48,6 +48,9 @@ struct Problem {
     code: String,
     path: Option<String>,
     message: String,
+    /// The frame was drawn, but the render would fail.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    fails: bool,
 }
 
 /// From the most to the least severe.
@@ -68,12 +71,13 @@ impl Proof {
                 code: code.to_owned(),
                 path: None,
                 message,
+                fails: false,
             }],
         }
     }
 
     fn severity_of(&self, problem: &Problem) -> Severity {
-        if self.duration.is_none() {
+        if self.duration.is_none() || problem.fails {
             Severity::Failure
         } else if WarningSeverity::of(&problem.code) == WarningSeverity::Note {
             Severity::Note

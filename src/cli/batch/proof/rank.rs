@@ -64,6 +64,7 @@ mod tests {
                 _ => &["speech_pending"],
             };
             let problems = codes.iter().map(|code| Problem {
+                fails: false,
                 code: (*code).to_owned(),
                 path: None,
                 message: String::new(),

@@ -40,7 +40,7 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
     const preview = await request<PreviewImage>("POST", "v1/preview", body, { ...RETRY, ...AS_JPEG, signal });
     const findings = preview.warnings.map((warning): Finding => ({
       ...warning,
-      severity: WARNING_SEVERITIES.get(warning.code) ?? "warning",
+      severity: warning.fails ? "failure" : (WARNING_SEVERITIES.get(warning.code) ?? "warning"),
     }));
     const { layout } = preview;
     const video = layout ? { width: layout.width, height: layout.height, duration: layout.duration } : undefined;

@@ -114,11 +114,12 @@ async function validate(input: Omit<Validation, "diagnostics">): Promise<void> {
   const syntax = syntaxError(text);
   if (syntax) return void (validation.value = { ...input, diagnostics: [syntax] });
   const body = { ...parse(text), ...(values && { values }), dry_run: true };
-  const { valid, violations, expanded } = await request<DryRun>("POST", "v1/preview", body);
+  const { violations, expanded } = await request<DryRun>("POST", "v1/preview", body);
+  const isDrawable = violations.every((one) => one.severity !== "error" || one.fails);
   validation.value = {
     ...input,
     diagnostics: locate(text, violations),
-    ...(valid && { expanded: expanded ?? parse(text) }),
+    ...(isDrawable && { expanded: expanded ?? parse(text) }),
   };
 }
 
@@ -160,7 +161,7 @@ async function draw({ valid, time, width }: { valid?: Validation; time: number; 
       ...valid,
       diagnostics: locate(
         text,
-        warnings.map((one) => ({ ...one, severity: "warning" })),
+        warnings.map((one) => ({ ...one, severity: one.fails ? "error" : "warning" })),
       ),
     };
   } catch (error) {

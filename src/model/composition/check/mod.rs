@@ -122,6 +122,7 @@ fn check(request: &Value, report: &mut Report<'_>) -> Option<(Composition, LateF
             .warnings
             .retain(|warning| warning.code != WarningCode::SuspiciousUnit.as_str());
     }
+    composition.judge(&mut report.warnings);
     Some((composition, fields))
 }
 
@@ -213,12 +214,13 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
     let _: TranscribeRequest = request(json, |_: &TranscribeGiven, _| {})?;
     let captions = json!({"type": "text", "transcript_source": "source", "language": body["language"],
         "word_boost": body["word_boost"], "script": body["script"]});
-    Ok(
+    Ok(with_allow_of(
+        json,
         json!({"output_format": "wav", "metadata": body["metadata"], "webhook_url": body["webhook_url"], "elements": [
             {"type": "audio", "id": "source", "source_url": body["source_url"], "audio_track": body["audio_track"]},
             with_markup_of(body, captions),
         ]}),
-    )
+    ))
 }
 
 /// Checks the body of `POST /v1/tasks/speak`, and returns the composition whose audio and captions are its result.
@@ -227,12 +229,13 @@ pub fn validate_transcription(json: &Json) -> Result<Value, Vec<Violation>> {
 /// Every violation at once, never an empty list.
 pub fn validate_speak(json: &Json) -> Result<Value, Vec<Violation>> {
     let task: SpeakRequest = request(json, |_, _| {})?;
-    Ok(
+    Ok(with_allow_of(
+        json,
         json!({"output_format": "wav", "metadata": task.metadata, "webhook_url": task.webhook_url, "elements": [
             {"type": "audio", "id": "source", "speech": with_markup_of(json.value(), json!(task.speech))},
             {"type": "text", "transcript_source": "source"},
         ]}),
-    )
+    ))
 }
 
 /// Checks the body of `POST /v1/tasks/remove-background`, and returns its composition for a video. See
@@ -242,12 +245,21 @@ pub fn validate_speak(json: &Json) -> Result<Value, Vec<Violation>> {
 /// Every violation at once, never an empty list.
 pub fn validate_remove_background(json: &Json) -> Result<Value, Vec<Violation>> {
     let task: RemoveBackgroundRequest = request(json, |_, _| {})?;
-    Ok(
+    Ok(with_allow_of(
+        json,
         json!({"output_format": "webm", "background_color": "transparent", "format_source": "source",
             "alpha": true, "output_filename": "cutout",
             "metadata": task.metadata, "webhook_url": task.webhook_url,
             "elements": [{"type": "video", "id": "source", "source_url": task.source_url, "remove_background": true}]}),
-    )
+    ))
+}
+
+/// The `composition` of a task with the `allow` of its `request`, if that has one.
+fn with_allow_of(request: &Json, mut composition: Value) -> Value {
+    if request.value()["allow"].is_array() {
+        composition["allow"] = request.value()["allow"].clone();
+    }
+    composition
 }
 
 /// The `object` with `markup` only if the task's `body` has it, because `false` silences a warning.

@@ -9,7 +9,6 @@ use super::names::{Quality, RateControl, Speed, TransitionAudio};
 use super::text_defaults::InheritedStyle;
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd, TimeWindow};
 use super::{Element, Elements, Z_INDEX};
-use crate::composition::Rgba;
 use crate::composition::fields::adapters::{Anything, Array, Synonym};
 use crate::composition::fields::animated::{Relative, SecondsOr};
 use crate::composition::fields::graphics::Gradients;
@@ -22,8 +21,14 @@ use crate::composition::fields::spelled::{
     COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, WebhookUrl,
 };
 use crate::composition::time::{FrameRate, MediaTime};
+use crate::composition::{Allowed, Rgba};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
 
+pub(super) const ALLOW: Array<Choice<Allowed>> = Array {
+    of: Choice::NEW,
+    min: 0,
+    max: 50,
+};
 pub(super) const TRANSITIONS: Limited<Transition> =
     Limited(List::NEW, |limits| limits.elements.saturating_mul(4));
 
@@ -89,6 +94,11 @@ object! {
         locale: String, optional = LOCALE;
         /// Renders only this time range, with its audio. All other times still count from the start of the composition.
         window: TimeWindow, optional = Nested::<TimeWindow>::NEW;
+        /// Failure codes, such as `source_incomplete`, that are reported as warnings instead.
+        allow: Vec<Allowed>, or "[]" = ALLOW;
+    } derived {
+        /// It is the preview of a window, which only lists its failures.
+        is_preview: bool;
     } late {
         /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
         format_source = CLIP_ID;

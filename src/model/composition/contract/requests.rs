@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::composition::ALLOW;
 use super::content_type::{ContentType, MimeType};
 use super::names::Event;
 use super::typography::WORD_BOOST;
-use crate::composition::TrackChoice;
 use crate::composition::fields::adapters::Anything;
 use crate::composition::fields::names::{Choices, Chosen};
 use crate::composition::fields::nested::{Labels, Text};
@@ -13,6 +13,7 @@ use crate::composition::fields::numbers::{Bool, Integer, Number};
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::MEDIA_URL;
 use crate::composition::fields::spelled::{LANGUAGE, PlainUrl, TRACK, WHOLE_FILE_NAME, WebhookUrl};
+use crate::composition::{Allowed, TrackChoice};
 
 object! {
     /// A request to upload a media file.
@@ -56,6 +57,8 @@ object! {
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
         webhook_url: String, optional = WebhookUrl;
+        /// Failure codes, such as `source_incomplete`, that are reported as warnings instead.
+        allow: Vec<Allowed>, or "[]" = ALLOW;
     }
 
     /// A request to transcribe speech.
@@ -78,6 +81,8 @@ object! {
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
         webhook_url: String, optional = WebhookUrl;
+        /// Failure codes, such as `source_incomplete`, that are reported as warnings instead.
+        allow: Vec<Allowed>, or "[]" = ALLOW;
         /// Not supported: label the speakers with another tool, and pass its file as `captions_url`.
         speaker_labels: bool, or "false" = Bool, unsupported;
         /// Not supported: analyse the transcript with another tool.

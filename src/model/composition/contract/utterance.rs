@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::composition::ALLOW;
+use crate::composition::Allowed;
 use crate::composition::fields::nested::Labels;
 use crate::composition::fields::numbers::Bool;
 use crate::composition::fields::numbers::Number;
@@ -32,6 +34,8 @@ object! {
         metadata: BTreeMap<String, String>, or "{}" = Labels;
         /// HTTP(S) URL that receives this task's events instead of the registered webhook endpoints.
         webhook_url: String, optional = WebhookUrl;
+        /// Failure codes, such as `source_incomplete`, that are reported as warnings instead.
+        allow: Vec<Allowed>, or "[]" = ALLOW;
     } including {
         /// The text and its voice.
         speech: Utterance;

@@ -17,7 +17,7 @@ pub(super) struct Row {
 
 fn severity(code: &str) -> &'static str {
     match WarningSeverity::of(code) {
-        WarningSeverity::Warning => "warning",
+        WarningSeverity::Failure | WarningSeverity::Warning => "warning",
         WarningSeverity::Note => "note",
     }
 }
@@ -39,7 +39,7 @@ fn errors_page() -> String {
         } in rows
         {
             let mark = match WarningSeverity::of(code) {
-                WarningSeverity::Warning => "",
+                WarningSeverity::Failure | WarningSeverity::Warning => "",
                 WarningSeverity::Note => " (note)",
             };
             writeln!(tables, "| `{code}`{mark} | {cause} | {remedy} |").unwrap();

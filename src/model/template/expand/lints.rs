@@ -7,6 +7,7 @@ use regex::Regex;
 use super::Expansion;
 use crate::composition::{Warning, WarningCode};
 use crate::template::expression::Expression;
+use crate::template::origins::ValuePath;
 use crate::template::{MAX_VIOLATIONS, format};
 
 /// A tag or an entity, as feeds and reviews have them.
@@ -36,6 +37,30 @@ impl Expansion<'_> {
         {
             let message = "a value has HTML, such as <br> or &amp;, which is drawn as it is; remove it with the filter striptags, in the template or in columns";
             self.warn_with(WarningCode::SuspiciousValue, path, message);
+        }
+    }
+
+    /// Reports a required text that leaves the `placeholder` in the field at `path` blank. `source` is that of an expression.
+    pub(super) fn lint_empty(&mut self, placeholder: &str, source: Option<ValuePath>, path: &str) {
+        let is_output = [
+            "].text",
+            ".speech.text",
+            ".counter.prefix",
+            ".counter.suffix",
+        ];
+        let is_expected = placeholder.split_whitespace().any(|word| word == "if");
+        if is_output.iter().any(|field| path.ends_with(field))
+            && !is_expected
+            && let Some(value) = source.or_else(|| self.named_value(placeholder))
+            && self.is_blank_required(&value)
+        {
+            let value = self.value_path(Some(value));
+            let message = "the required text is empty, but is drawn or spoken; give it a value, or declare \"default\": \"\"";
+            self.warn_with(
+                WarningCode::TextEmpty,
+                value.as_deref().unwrap_or(path),
+                message,
+            );
         }
     }
 

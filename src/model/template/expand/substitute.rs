@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use super::Expansion;
 use super::copies::{DIRECTIVES, Role};
-use crate::composition::{ViolationCode, member};
+use crate::composition::{ViolationCode, Warning, WarningCode, member};
 use crate::template::budget::ENTRY_BYTES;
 use crate::template::expression::{Item, Type, printed};
 use crate::template::origins::ValuePath;
@@ -79,8 +79,30 @@ impl<'a> Expansion<'a> {
         })
     }
 
+    /// Whether `value` is that of a required text, and is blank.
+    pub(super) fn is_blank_required(&self, value: &ValuePath) -> bool {
+        let bindings = self.bindings.as_deref();
+        let is_blank = |name: &str| {
+            self.declared(name, bindings).is_some_and(|declared| {
+                declared.variable.default.is_none()
+                    && matches!(declared.variable.kind, Kind::Text { .. })
+                    && matches!(declared.value, Datum::Text(text) if text.trim().is_empty())
+            })
+        };
+        match value {
+            ValuePath::Variable(name) => is_blank(name),
+            ValuePath::Field { level, name } => {
+                let mut bound = bindings.into_iter().flat_map(Binding::chain);
+                bound.any(|binding| {
+                    binding.bound.provenance.level == *level
+                        && is_blank(&format!("{}.{name}", binding.name))
+                })
+            }
+        }
+    }
+
     /// The path of a value in the current copy.
-    fn value_path(&self, value: Option<ValuePath>) -> Option<String> {
+    pub(super) fn value_path(&self, value: Option<ValuePath>) -> Option<String> {
         self.origins.value_path(&value?, self.copy)
     }
 
@@ -145,10 +167,15 @@ impl<'a> Expansion<'a> {
             .filter(|(key, _)| !(has_directives && DIRECTIVES.contains(&key.as_str())));
         let capacity = fields.clone().count() + usize::from(gets_tag);
         let mut object = self.budget.object(capacity).unwrap_or_default();
+        let earlier = self.warnings.len();
         for (key, value) in fields {
             if let Some((key, value)) = self.fill_field(key, value, place, path) {
                 object.insert(key, value);
             }
+        }
+        if self.warnings.len() > earlier && object.get("visible") == Some(&Value::Bool(false)) {
+            let is_empty = |warning: &mut Warning| warning.code == WarningCode::TextEmpty.as_str();
+            self.warnings.extract_if(earlier.., is_empty).for_each(drop);
         }
         Value::Object(object)
     }
@@ -227,6 +254,9 @@ impl<'a> Expansion<'a> {
                         }
                         (&computed.kind, &computed.value)
                     };
+                    if matches!(value, Datum::Text(text) if text.trim().is_empty()) {
+                        self.lint_empty(name, source.clone(), path);
+                    }
                     let time = &mut self.repeated_time;
                     time.varies |= level == time.level && path.starts_with(&time.path);
                     if let Some(reason) = place.rejects(kind, is_whole, literal) {

@@ -3,6 +3,7 @@
 pub(super) mod backdrops;
 pub(super) mod contrast;
 pub(super) mod cropping;
+mod failures;
 pub(super) mod footprint;
 pub(super) mod gaps;
 pub(super) mod qr;

@@ -7,7 +7,7 @@ use super::slips::Known;
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Fit, Limits, Size, Text, TextFit, TextStyle, Validated,
-    Violation, Warning,
+    Warning, WarningCode,
 };
 use crate::output::Holds;
 use crate::timeline::resolving::placeholder::Placeholder;
@@ -28,14 +28,9 @@ impl Validated {
         if self.late.is_none() {
             self.warnings
                 .extend(layout_warnings(&self.composition, measure));
+            self.composition.judge(&mut self.warnings);
         }
         self
-    }
-
-    /// The violations among those warnings: a render is rejected for them, while a preview still draws.
-    pub fn violations(&self) -> Vec<Violation> {
-        let warnings = self.warnings.iter();
-        warnings.filter_map(Warning::violation).collect()
     }
 }
 
@@ -144,8 +139,18 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     let mut warnings = resolved
         .map(|(mut timeline, mut warnings)| {
             timeline.index_spans();
-            warnings.retain(|warning| is_certain && warning.violation().is_some());
+            let is_hidden = |warning: &Warning| warning.code == WarningCode::FilterHidden.as_str();
+            warnings.retain(|warning| is_certain && is_hidden(warning));
             warnings.extend(timeline.slips(&known, BUDGET));
+            for warning in &mut warnings {
+                let depends_on_source = matches!(
+                    warning.failure_code(),
+                    Some(WarningCode::ElementCovered | WarningCode::ClipsOverlap)
+                );
+                if depends_on_source || !is_certain {
+                    warning.demote();
+                }
+            }
             warnings
         })
         .unwrap_or_default();

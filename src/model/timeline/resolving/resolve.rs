@@ -216,29 +216,6 @@ impl Timeline {
         Ok((timeline, warnings))
     }
 
-    /// Checks the `warnings` of a render, which a preview only lists.
-    ///
-    /// # Errors
-    /// The first one that fails a render, if it concerns a frame of the output.
-    pub fn check_warnings(&self, warnings: &[Warning]) -> Result<(), ResolveError> {
-        /// The times of a warning are rounded to this many seconds.
-        const ROUNDING: f64 = 0.001;
-        let window = self.window();
-        let is_shown = |warning: &&Warning| {
-            warning.from.zip(warning.to).is_none_or(|(from, to)| {
-                from + ROUNDING < window.end.as_f64() && window.start.as_f64() + ROUNDING < to
-            })
-        };
-        let mut failures = warnings.iter().filter(|one| one.violation().is_some());
-        failures.find(is_shown).map_or(Ok(()), |warning| {
-            Err(ResolveError {
-                code: warning.code.clone(),
-                message: warning.message.clone(),
-                path: warning.path.clone(),
-            })
-        })
-    }
-
     /// A timeline whose sources are what their elements take them for.
     pub(crate) fn with_checked_sources(
         composition: Composition,

@@ -69,7 +69,11 @@ fn drawn(body: &Value, frame: u64) -> String {
         nodes.join(" ")
     }
     let (timeline, warnings) = resolved(body);
-    assert_eq!(timeline.check_warnings(&warnings), Ok(()), "{body}");
+    assert_eq!(
+        timeline.check_warnings(&mut warnings.clone()),
+        Ok(()),
+        "{body}"
+    );
     let elements = timeline.composition.elements.iter();
     let ids = Vec::from_iter(elements.map(|one| one.common().id.clone().unwrap_or_default()));
     describe(&timeline.evaluate(FrameIndex(frame)), &ids)
@@ -77,7 +81,7 @@ fn drawn(body: &Value, frame: u64) -> String {
 
 fn failure(body: &Value) -> Option<String> {
     let (timeline, warnings) = resolved(body);
-    let error = timeline.check_warnings(&warnings).err()?;
+    let error = timeline.check_warnings(&mut warnings.clone()).err()?;
     Some(format!("{} {}", error.code, error.path))
 }
 
@@ -168,7 +172,7 @@ fn a_hidden_filter_that_cannot_move_fails() {
     }
     // Only its file tells that a PNG has no alpha channel.
     let (timeline, _) = resolved(&json!({"elements": [png, stated, clip]}));
-    let error = timeline.check_warnings(&timeline.layout_warnings(|_| true));
+    let error = timeline.check_warnings(&mut timeline.layout_warnings(|_| true));
     assert_eq!(error.unwrap_err().code, "filter_hidden");
 }
 
@@ -438,10 +442,17 @@ fn validation_rejects_what_does_not_depend_on_sources() {
     );
     let (clip, wall) = (with(shot("a", 0.0, 4.0), mp4), shot("wall", 0.0, 4.0));
     for (body, expected) in [
-        (pushed.clone(), Some(ViolationCode::RedactionUncovered)),
+        (
+            pushed.clone(),
+            Some(ViolationCode::Failure(
+                crate::composition::WarningCode::RedactionUncovered,
+            )),
+        ),
         (
             json!({"elements": [clip, stated]}),
-            Some(ViolationCode::FilterHidden),
+            Some(ViolationCode::Failure(
+                crate::composition::WarningCode::FilterHidden,
+            )),
         ),
         (with(pushed, json!({"window": {"to": 1}})), None),
         (
@@ -455,7 +466,12 @@ fn validation_rejects_what_does_not_depend_on_sources() {
     ] {
         let validated = validate_request(&Json::new(body.clone()), &Limits::default()).unwrap();
         let validated = validated.with_layout_warnings(&Lines);
-        let codes = Vec::from_iter(validated.violations().iter().map(|one| one.code));
+        let codes = Vec::from_iter(
+            validated
+                .warnings
+                .iter()
+                .filter_map(|one| Some(one.violation()?.code)),
+        );
         assert_eq!(codes, Vec::from_iter(expected), "{body}");
         assert!(
             expected.is_some()
