@@ -351,13 +351,9 @@ impl Writer<'_> {
             Expression::Binary { op, left, right } => {
                 builtins::binary(op, self.kind_of(left), &of(left), &of(right))
             }
-            Expression::As {
-                expr,
-                convert: None,
-                ..
-            } => of(expr),
-            Expression::As { expr, kind, .. } => {
-                builtins::convert(self.kind_of(expr), kind, &of(expr))
+            Expression::Bitcast { expr, .. } => of(expr),
+            Expression::As { expr, target } => {
+                builtins::convert(self.kind_of(expr), target.kind, &of(expr))
             }
             Expression::Math {
                 fun: naga::MathFunction::Dot,

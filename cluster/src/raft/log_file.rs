@@ -2,7 +2,6 @@
 //! never sees a full disk.
 
 use std::fs::File;
-use std::io;
 use std::ops::Bound;
 use std::path::Path;
 use std::sync::Arc;
@@ -32,7 +31,7 @@ pub(super) fn open(path: &Path, reserve: &Arc<Reserve>) -> Result<Database, Data
         .open(path)?;
     let second = file.try_clone()?;
     let log = LogFile {
-        inner: FileBackend::new(file)?,
+        inner: FileBackend::new(file),
         reserve: Arc::clone(reserve),
     };
     let database = Database::builder()
@@ -46,10 +45,14 @@ pub(super) fn open(path: &Path, reserve: &Arc<Reserve>) -> Result<Database, Data
 impl<B> LogFile<B> {
     /// Does `write` until it does not fail for want of space. Each write has an offset, so one that
     /// was done in part can be repeated.
-    fn with_space(&self, write: impl Fn(&B) -> io::Result<()>) -> io::Result<()> {
+    fn with_space(
+        &self,
+        write: impl Fn(&B) -> Result<(), BackendError>,
+    ) -> Result<(), BackendError> {
         loop {
             match write(&self.inner) {
-                Err(error) if reserve::is_full(&error) && self.reserve.found_no_space() => {}
+                Err(BackendError::Io(error))
+                    if reserve::is_full(&error) && self.reserve.found_no_space() => {}
                 done => return done,
             }
         }
@@ -57,30 +60,30 @@ impl<B> LogFile<B> {
 }
 
 impl<B: StorageBackend> StorageBackend for LogFile<B> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.inner.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.inner.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.with_space(|inner| inner.set_len(length))?;
         self.reserve.resized(length);
         Ok(())
     }
 
     /// Not done again after a failure: what the system could not write it may have dropped.
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.inner.sync_data()
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.with_space(|inner| inner.write(offset, data))
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.inner.close()
     }
 
@@ -134,25 +137,25 @@ mod tests {
     }
 
     impl StorageBackend for Crowded {
-        fn len(&self) -> io::Result<u64> {
+        fn len(&self) -> Result<u64, BackendError> {
             self.file.len()
         }
 
-        fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
             self.file.read(offset, out)
         }
 
-        fn set_len(&self, length: u64) -> io::Result<()> {
+        fn set_len(&self, length: u64) -> Result<(), BackendError> {
             self.file.set_len(length)
         }
 
-        fn sync_data(&self) -> io::Result<()> {
+        fn sync_data(&self) -> Result<(), BackendError> {
             self.file.sync_data()
         }
 
-        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
             if self.is_full.load(Ordering::Acquire) {
-                return Err(io::ErrorKind::StorageFull.into());
+                return Err(std::io::Error::from(std::io::ErrorKind::StorageFull).into());
             }
             self.file.write(offset, data)
         }

@@ -142,7 +142,7 @@ impl LogStore {
         let log = self.database.begin_read()?.open_table(LOG)?;
         let mut entries = Vec::new();
         let mut size = 0;
-        for row in log.range::<u64>(bounds)? {
+        for row in log.range(bounds)? {
             let (_, value) = row?;
             size += value.value().len();
             entries.push(value.value().to_vec());
