@@ -51,3 +51,4 @@ mod work;
 mod workbooks;
 mod workspaces;
 mod world;
+mod wrong_outputs;

@@ -88,3 +88,4 @@ mod window;
 mod workbooks;
 mod workspaces;
 mod workspaces_cli;
+mod wrong_outputs;
