@@ -1,21 +1,26 @@
 //! Log time as clients read it: RFC 3339, UTC, milliseconds.
 
 use cluster::model::{Day, LogTime};
-use jiff::Timestamp;
-use jiff::civil::Date;
-use jiff::tz::Offset;
+use jiff::SignedDuration;
+use jiff::civil::{Date, DateTime};
+use jiff::fmt::temporal::Pieces;
 
+/// Times are civil ones in UTC, because a `Timestamp` ends before `9999-12-31`, which clients send for "never".
+const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 const MILLIS_PER_DAY: u64 = 86_400_000;
 
 /// `time` like `2026-02-28T09:30:00.125Z`.
 pub(crate) fn rfc3339(time: LogTime) -> String {
-    format!("{:.3}", instant(time.0))
+    format!("{:.3}Z", instant(time.0))
 }
 
 /// `None` unless `text` is an RFC 3339 time from 1970 on.
 pub(crate) fn parse_rfc3339(text: &str) -> Option<LogTime> {
-    let time: Timestamp = text.parse().ok()?;
-    u64::try_from(time.as_millisecond()).ok().map(LogTime)
+    let pieces = Pieces::parse(text).ok()?;
+    let local = pieces.date().to_datetime(pieces.time()?);
+    let offset = SignedDuration::from_secs(pieces.to_numeric_offset()?.seconds().into());
+    let millis = (local.duration_since(EPOCH) - offset).as_millis();
+    u64::try_from(millis).ok().map(LogTime)
 }
 
 /// `day` like `2026-02-28`.
@@ -40,15 +45,12 @@ pub(super) fn calendar_month(time: LogTime) -> (LogTime, LogTime) {
 }
 
 fn civil_date(day: u64) -> Date {
-    Offset::UTC
-        .to_datetime(instant(day * MILLIS_PER_DAY))
-        .date()
+    instant(day * MILLIS_PER_DAY).date()
 }
 
 /// Saturates at the end of the year 9999.
-fn instant(millis: u64) -> Timestamp {
-    let millis = i64::try_from(millis).unwrap_or(i64::MAX);
-    Timestamp::from_millisecond(millis).unwrap_or(Timestamp::MAX)
+fn instant(millis: u64) -> DateTime {
+    EPOCH.saturating_add(std::time::Duration::from_millis(millis))
 }
 
 #[cfg(test)]
@@ -79,8 +81,17 @@ mod tests {
             (1_735_689_599_999, "2024-12-31T23:59:59.999Z"),
             (1_735_689_600_000, "2025-01-01T00:00:00.000Z"),
             (4_107_542_400_000, "2100-03-01T00:00:00.000Z"),
+            (253_402_300_799_000, "9999-12-31T23:59:59.000Z"),
         ] {
             assert_eq!(rfc3339(LogTime(millis)), text);
+            assert_eq!(parse_rfc3339(text), Some(LogTime(millis)));
+        }
+        assert_eq!(
+            parse_rfc3339("1970-01-01T01:00:01+01:00"),
+            Some(LogTime(1000))
+        );
+        for text in ["2026-02-28", "2026-02-28T09:30:00", "1969-12-31T23:59:59Z"] {
+            assert_eq!(parse_rfc3339(text), None, "{text}");
         }
     }
 }
