@@ -313,8 +313,11 @@ impl ApiError {
     }
 
     /// The codes of its details.
-    pub(crate) fn detail_codes(&self) -> impl Iterator<Item = &str> + Clone {
-        self.details.iter().map(|detail| detail.code.as_str())
+    pub(crate) fn detail_codes(&self) -> Vec<&str> {
+        self.details
+            .iter()
+            .map(|detail| detail.code.as_str())
+            .collect()
     }
 
     /// A violation of a type that uploads cannot have.

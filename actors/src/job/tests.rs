@@ -431,7 +431,7 @@ fn sources_that_are_gone_are_fetched_again() {
                 Instant::now(),
             )
         };
-        let want: Vec<&Command> = Some(&reopen).filter(|_| wants).into_iter().collect();
+        let want: Vec<&Command> = wants.then_some(&reopen).into_iter().collect();
         assert_eq!(proposals(&look(&job)), want, "{what}");
         let mut planned = job.clone();
         planned.plan.clone_from(&plan);

@@ -122,7 +122,7 @@ mod tests {
     use std::time::Duration;
 
     use redb::backends::InMemoryBackend;
-    use redb::{ReadableDatabase, TableDefinition};
+    use redb::{ReadableDatabase, ReadableTable, TableDefinition};
 
     use super::*;
     use crate::disk_space::DiskSpace;

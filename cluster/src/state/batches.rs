@@ -100,7 +100,7 @@ impl RenderBatch {
 
     /// Its input, unless purged, and its details.
     pub(super) fn objects(&self) -> impl Iterator<Item = &ObjectRef> {
-        let input = Some(&self.new.input).filter(|_| !self.is_purged);
+        let input = (!self.is_purged).then_some(&self.new.input);
         input.into_iter().chain(&self.new.details)
     }
 

@@ -146,7 +146,7 @@ fn count_refusal(error: &ApiError) {
     match error.code() {
         Code::ValidationFailed => {
             metrics::submission(Submitted::Invalid);
-            metrics::operations::rejection(error.detail_codes());
+            metrics::operations::rejection(&error.detail_codes());
         }
         Code::IdempotencyConflict => metrics::submission(Submitted::Conflict),
         Code::QuotaExceeded => metrics::submission(Submitted::OverQuota),

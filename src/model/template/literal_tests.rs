@@ -22,9 +22,11 @@ fn failures(request: &Value) -> String {
     found.collect::<Vec<_>>().join(", ")
 }
 
-fn with(mut object: Value, fields: Value) -> Value {
-    let fields = fields.as_object().unwrap().clone();
-    object.as_object_mut().unwrap().extend(fields);
+fn with(mut object: Value, mut fields: Value) -> Value {
+    object
+        .as_object_mut()
+        .unwrap()
+        .append(fields.as_object_mut().unwrap());
     object
 }
 
@@ -39,7 +41,8 @@ fn audio(fields: Value) -> Value {
 /// With a variable `name` of the value's type.
 fn filled(request: Value, value: Value) -> Value {
     let kind = if value.is_number() { "number" } else { "text" };
-    let fields = json!({"variables": {"name": {"type": kind}}, "values": {"name": value}});
+    let mut fields = json!({"variables": {"name": {"type": kind}}});
+    fields["values"]["name"] = value;
     with(request, fields)
 }
 

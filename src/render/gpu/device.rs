@@ -190,6 +190,7 @@ impl Gpu {
                 format,
                 usage,
                 view_formats: &[],
+                texture_binding_view_dimension: None,
             })
         };
         let mut pool = self.pool.borrow_mut();
@@ -254,7 +255,7 @@ impl Gpu {
         wait(&self.device, self.enqueue(encoder), &self.trouble)
     }
 
-    fn enqueue(&self, encoder: wgpu::CommandEncoder) -> wgpu::SubmissionIndex {
+    fn enqueue(&self, encoder: wgpu::CommandEncoder) -> Option<wgpu::SubmissionIndex> {
         let mut pool = self.pool.borrow_mut();
         let mut traffic = self.traffic.borrow_mut();
         let mut staging = self.staging.borrow_mut();
@@ -278,7 +279,7 @@ impl Gpu {
 /// Bytes that are on their way back.
 struct Waiting {
     buffer: Arc<wgpu::Buffer>,
-    submission: wgpu::SubmissionIndex,
+    submission: Option<wgpu::SubmissionIndex>,
     mapped: Arc<Mutex<Option<Result<(), wgpu::BufferAsyncError>>>>,
     device: wgpu::Device,
     trouble: Arc<Mutex<Option<Trouble>>>,
@@ -311,11 +312,11 @@ impl Drop for Waiting {
 
 fn wait(
     device: &wgpu::Device,
-    submission: wgpu::SubmissionIndex,
+    submission: Option<wgpu::SubmissionIndex>,
     trouble: &Mutex<Option<Trouble>>,
 ) -> Result<(), RenderError> {
     let wait = wgpu::PollType::Wait {
-        submission_index: Some(submission),
+        submission_index: submission,
         timeout: Some(DEADLINE),
     };
     // wgpu panics when the driver reports a lost device.

@@ -80,7 +80,7 @@ impl Staging {
         &mut self,
         queue: &wgpu::Queue,
         commands: wgpu::CommandEncoder,
-    ) -> wgpu::SubmissionIndex {
+    ) -> Option<wgpu::SubmissionIndex> {
         let encoders = self.copies.take().into_iter().chain([commands]);
         let commands: Vec<wgpu::CommandBuffer> =
             encoders.map(wgpu::CommandEncoder::finish).collect();

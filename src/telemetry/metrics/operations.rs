@@ -202,9 +202,9 @@ fn failure_codes() -> impl Iterator<Item = &'static str> {
 }
 
 /// A submission was rejected with details of these `codes`.
-pub fn rejection<'a>(codes: impl Iterator<Item = &'a str> + Clone) {
+pub fn rejection(codes: &[&str]) {
     for code in WRONG_OUTPUT_CODES {
-        if codes.clone().any(|found| found == code) {
+        if codes.contains(&code) {
             counter!(REJECTIONS, "code" => code).increment(1);
         }
     }
