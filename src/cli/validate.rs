@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use framelane_model::template::{Missing, Template};
+use framelane_model::template::{Expanded, Missing, Template};
 use serde_json::json;
 
 use super::ConfigFlags;
@@ -37,19 +37,11 @@ fn findings(
     let tree = composition::Json::parse(&body)?;
     let (tree, unreadable) = super::local_files::check(file, &tree)?;
     let tree = tree.with_default_dialect(settings.api.dialect);
-    let (mut violations, mut warnings) =
-        match composition::validate_request(&tree, &crate::app::composition_limits(&settings)) {
-            Ok(validated) => {
-                let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
-                let validated = validated.with_layout_warnings(&text);
-                match validated.violations() {
-                    violations if violations.is_empty() => (violations, validated.warnings),
-                    violations => (violations, Vec::new()),
-                }
-            }
-            Err(violations) => (violations, Vec::new()),
-        };
-    violations.extend(unreadable);
+    let limits = crate::app::composition_limits(&settings);
+    let validated = composition::validate_request(&tree, &limits).map(|validated| {
+        let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
+        validated.with_layout_warnings(&text)
+    });
     let plain = || {
         super::values::expand(
             &Template::new(tree.value().clone(), settings.api.dialect).ok()?,
@@ -58,11 +50,27 @@ fn findings(
         )
         .ok()
     };
-    if let Some(expanded) = expanded.or_else(plain) {
-        warnings = expanded.locate(warnings);
-        warnings.extend_from_slice(expanded.warnings());
-        violations = expanded.blame(violations);
-    }
+    let expanded = expanded.or_else(plain);
+    let expanded = expanded.unwrap_or_else(|| Expanded::verbatim(tree.into_owned(), Vec::new()));
+    let (violations, mut warnings) = match validated {
+        Ok(composition::Validated {
+            mut composition,
+            warnings,
+            ..
+        }) => {
+            // The body allows what only looks like a literal.
+            let stated = serde_json::from_value(expanded.json.value()["allow"].clone());
+            composition.allow = stated.unwrap_or_default();
+            let failures = expanded.failures(&composition, &warnings);
+            let violations = [failures, expanded.blame(unreadable)].concat();
+            (violations, expanded.all_warnings(&composition, warnings))
+        }
+        Err(violations) => (
+            expanded.blame([violations, unreadable].concat()),
+            expanded.warnings().to_vec(),
+        ),
+    };
+    warnings.retain(|warning| !warning.fails);
     Ok((violations, warnings))
 }
 

@@ -358,7 +358,7 @@ async fn victim() {
         .await
         .unwrap();
     let mut out = std::io::stderr();
-    for job in 1.. {
+    for job in 1..=u128::MAX {
         coordinator.propose(submit(job)).await.unwrap();
         std::io::Write::write_all(&mut out, format!("accepted {job}\n").as_bytes()).unwrap();
     }
