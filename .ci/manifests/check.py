@@ -6,9 +6,9 @@ Called by .ci/deploy, which installs what it imports.
 import json
 import re
 import sys
+import tomllib
 from pathlib import Path
 
-import tomli
 import yaml
 from jsonschema import Draft202012Validator
 
@@ -233,13 +233,13 @@ def check_names():
         for path in re.findall(r"\bconfig/deploy/[\w./-]*\w", text):
             expect((ROOT / path).exists(), where, f"{path} is not there")
         if where.suffix == ".toml":
-            for key in dotted(tomli.loads(text)):
+            for key in dotted(tomllib.loads(text)):
                 expect(key in known, where, f"{key} is no setting")
 
     where = DEPLOY / "Containerfile.dockerignore"
     for path in re.findall(r"^!(.*)", where.read_text(), re.MULTILINE):
         expect((ROOT / path).exists(), where, f"{path} is not there")
-    version = tomli.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["rust-version"]
+    version = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["rust-version"]
     where = DEPLOY / "Containerfile"
     expect(f"/rust:{version}-" in where.read_text(), where, f"does not build with Rust {version}")
     where = DEPLOY / "build.sh"

@@ -16,6 +16,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal --component clippy,rustfmt && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
       - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
@@ -44,6 +46,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal --component clippy,rustfmt && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       # The checkout belongs to the runner's user, and a container runs as root.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache@v4
@@ -79,6 +83,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: make ${{ matrix.target }}
 
   arm64:
@@ -93,6 +99,8 @@ jobs:
       - uses: actions/checkout@v4
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: apt-get update
       - run: make test-arm64
 
@@ -106,6 +114,8 @@ jobs:
           # The default fetches only the newest commit.
           fetch-depth: 0
       - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: .ci/setup test
       - id: former
         run: |
@@ -129,6 +139,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: sudo apt-get update && sudo apt-get install -y faketime
       # Shorter than the job, so that the runs until then are kept.
       - run: sudo env "PATH=$PATH" "HOME=$HOME" make chaos SEED=${{ github.run_number }}
@@ -155,6 +167,9 @@ jobs:
           docker image prune --all --force
           free=$(df --block-size GB --output=avail /tmp | tr -dc 0-9)
           ((free >= 35)) || { echo "::error::make acceptance needs 35 GB, and the runner has $free"; exit 1; }
+      # After the step above, which removes the tool cache.
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: sudo env "PATH=$PATH" "HOME=$HOME" CARGO_INCREMENTAL=0 make acceptance | tee acceptance.txt
         # Fails if `make` does, not only if `tee` does.
         shell: bash

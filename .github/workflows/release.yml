@@ -35,6 +35,8 @@ jobs:
       packages: write
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: make image-test ENGINE=docker
       - uses: docker/login-action@v3
         with:
@@ -59,6 +61,8 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: make deb
       - name: Install the package and render with it
         run: |
@@ -122,6 +126,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
       - run: make docs REPOSITORY="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-pages-artifact@v3
         with:

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Builds and installs framelane on Debian 13, as root. The Containerfile runs both steps:
-#   build.sh compile          from the repository root, with Rust 1.100 or newer: installs both executables in /usr/local/bin,
-#                             the standard fonts in /usr/local/share/framelane/fonts and the licences in /usr/local/share/doc
+#   build.sh compile          from the repository root, with Rust 1.100 or newer and Node.js 26 or newer: installs both
+#                             executables in /usr/local/bin, the standard fonts in /usr/local/share/framelane/fonts and the
+#                             licences in /usr/local/share/doc
 #   build.sh install [YT_DLP] installs the runtime dependencies and creates the service user; YT_DLP, such as
 #                             yt-dlp or yt-dlp==2026.1.1, adds yt-dlp, deno and ffmpeg for importing video pages
 set -eu
@@ -17,7 +18,10 @@ compile)
     packages g++ make cmake nasm pkg-config ca-certificates \
         libgstreamer1.0-dev libgstreamer-plugins-base1.0-dev libheif-dev
     # npm downloads the standard font families and the dependencies of the console.
-    command -v npm >/dev/null || packages npm
+    if ! command -v npm >/dev/null || ! node --eval 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)'; then
+        echo "build.sh: install Node.js 26 or newer with npm (https://nodejs.org/en/download)" >&2
+        exit 1
+    fi
     install -d /usr/local/share/framelane/fonts
     .ci/fonts /usr/local/share/framelane/fonts
     FRAMELANE_REQUIRE_CONSOLE=1 cargo build --profile dist --locked --workspace --bin framelane --bin framelane-speech

@@ -29,7 +29,7 @@ pub(super) const ADMIN: Page = page!("admin", "console");
 pub(super) const PLAY: Page = page!("play", "playground");
 
 const NOT_BUILT: &str = "<main><h1>This binary was built without the console and the playground</h1>\
-    <p>Install npm and build it again with <code>FRAMELANE_REQUIRE_CONSOLE=1</code>, or use the Debian \
+    <p>Install Node.js 26 and build it again with <code>FRAMELANE_REQUIRE_CONSOLE=1</code>, or use the Debian \
     package or the container image. The API and the CLI are not affected.</p></main>";
 
 /// A single-page application.
@@ -185,7 +185,7 @@ mod tests {
             let body = Page { script, ..ADMIN }.index("", "").into_body();
             let html = axum::body::to_bytes(body, usize::MAX).await.unwrap();
             assert_eq!(
-                String::from_utf8_lossy(&html).contains("Install npm"),
+                String::from_utf8_lossy(&html).contains("Install Node.js"),
                 explains
             );
         }

@@ -38,9 +38,8 @@ HEADER = (
 
 
 def install(media: Path) -> None:
-    node = shutil.which("node") and subprocess.check_output(["node", "-p", "process.versions.node"], text=True)
-    if not BROWSER or not node or int(node.split(".")[0]) < 22:
-        raise SystemExit('bench: HyperFrames needs Node 22 and chromium-headless-shell; or use ONLY="templates floor"')
+    if not BROWSER:
+        raise SystemExit('bench: HyperFrames needs chromium-headless-shell; or use ONLY="templates floor"')
     wrapper = media / TOOLS / "ffmpeg"
     if not wrapper.exists():
         options = ["--prefix", str(wrapper.parent), "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]

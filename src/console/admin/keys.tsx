@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import type { JSX, TargetedSubmitEvent } from "preact";
 import { useState } from "preact/hooks";
 import { type Key, type KeyList, request, setApiKey } from "../shared/api";
 import { Alert, Badge, CopyButton } from "../shared/components";
@@ -38,7 +38,7 @@ export function Keys(): JSX.Element {
     if (api === "admin" && scope === "write") setScope("read");
   }
 
-  function create(event: JSX.TargetedSubmitEvent<HTMLFormElement>): void {
+  function create(event: TargetedSubmitEvent<HTMLFormElement>): void {
     event.preventDefault();
     const fields = Object.fromEntries(new FormData(event.currentTarget));
     if (!isFirst) fields.scope = scope;

@@ -1,5 +1,5 @@
 /** A workspace's usage against its quotas, and the dialog that overrides them. */
-import type { JSX } from "preact";
+import type { JSX, TargetedSubmitEvent } from "preact";
 import { useState } from "preact/hooks";
 import { type AdminWorkspace, request } from "../shared/api";
 import { Alert, Dialog } from "../shared/components";
@@ -77,7 +77,7 @@ export interface WorkspaceDialogProps {
 export function QuotaDialog({ workspace, onClose }: WorkspaceDialogProps): JSX.Element {
   const [initial] = useState(workspace);
   const action = useAction(onClose);
-  function save(event: JSX.TargetedSubmitEvent<HTMLFormElement>): void {
+  function save(event: TargetedSubmitEvent<HTMLFormElement>): void {
     event.preventDefault();
     const form = new FormData(event.currentTarget);
     const overrides: AdminWorkspace["overrides"] = {};

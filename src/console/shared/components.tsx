@@ -118,7 +118,7 @@ export function Player({ output, autoPlay }: { output: RenderOutput; autoPlay?: 
 
 /** Keeps its first URL: every response signs a new one, which would load the image again. */
 export function Thumbnail({ output }: { output?: RenderOutput | null }): JSX.Element {
-  const url = useRef<string | null>();
+  const url = useRef<string | null>(undefined);
   url.current = output?.thumbnail_url && (url.current || output.thumbnail_url);
   return <span class="thumbnail">{url.current && <img src={reachableUrl(url.current)} alt="" loading="lazy" />}</span>;
 }

@@ -2,7 +2,7 @@
  * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize and rotate, and a double click
  * edits a text or reframes a picture.
  */
-import type { JSX } from "preact";
+import type { CSSProperties, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../../shared/format";
 import { nudge } from "../commands/align";
@@ -172,7 +172,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     else editWords(placement.box.path);
   }
   /** Handles are offset outwards, so that they do not cover the element, and are clamped to the canvas. */
-  function handleStyle({ quad, at }: Handle): JSX.CSSProperties {
+  function handleStyle({ quad, at }: Handle): CSSProperties {
     const [x, y] = pointAt(quad, at);
     const within = (fraction: number): string => percent(Math.max(0, Math.min(1, fraction)));
     const outwards = (distance: number): string => percent((Math.sign(Math.round(distance)) - 1) / 2);

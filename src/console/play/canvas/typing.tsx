@@ -1,5 +1,5 @@
 /** Edits a text where it is in the preview. A text that is only a variable changes that variable's value. */
-import type { JSX } from "preact";
+import type { JSX, TargetedFocusEvent } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../../shared/format";
 import { EMPHASES, type Emphasis, type Range, withStyle, withoutLostWords } from "../commands/word-styles";
@@ -89,7 +89,7 @@ export function TextEditor({ path }: { path: string }): JSX.Element {
     else return;
     event.preventDefault();
   }
-  function onFocusOut({ relatedTarget, currentTarget }: JSX.TargetedFocusEvent<HTMLElement>): void {
+  function onFocusOut({ relatedTarget, currentTarget }: TargetedFocusEvent<HTMLElement>): void {
     // The element stays active while a colour picker or another window has the focus.
     if (currentTarget.contains((relatedTarget as Node | null) ?? document.activeElement) || ui.typing.value !== path)
       return;

@@ -1,6 +1,6 @@
 /** The dialogs of projects: the list, names, versions and conflicts. */
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ProjectList } from "../../shared/api";
 import { Alert, Dialog, Empty } from "../../shared/components";
 import { dateTime } from "../../shared/format";
@@ -31,7 +31,8 @@ export function NameForm({ initial = "", label, onSubmit, onDone }: NameProps): 
   const input = useRef<HTMLInputElement>(null);
   const isMounted = useRef(true);
   const action = useAction(() => isMounted.current && onDone?.());
-  useEffect(() => () => void (isMounted.current = false), []);
+  // The cleanup of `useEffect` would run only after the next paint.
+  useLayoutEffect(() => () => void (isMounted.current = false), []);
   function submit(event: Event): void {
     event.preventDefault();
     action.run(() =>

@@ -118,7 +118,7 @@ export function UseTemplate(): JSX.Element {
             {kind === "A batch" && "Add an object to rows for each video. "}
             {needsProject && "The call renders the project's newest version. "}
             {call.needsKey && "Set FRAMELANE_API_KEY to your key. "}
-            {language === "JavaScript" && "Run it as an .mjs file with Node.js 18 or later."}
+            {language === "JavaScript" && "Run it as an .mjs file with Node.js."}
             {language === "curl" && (
               <>
                 With the response's ID, <code>GET /v1/{call.resource}/ID?wait=60</code> waits for the result, and{" "}

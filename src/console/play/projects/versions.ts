@@ -104,7 +104,7 @@ async function storeVersion(text: string, isOpen: () => boolean): Promise<store.
   } catch (error) {
     if (![404, 409].includes(asApiError(error).status)) throw error;
     await compare(isOpen);
-    if (conflict.value) throw new Error("Nothing was saved, because there is a newer version.");
+    if (conflict.value) throw new Error("Nothing was saved, because there is a newer version.", { cause: error });
     if (store.origin.value.project === project) throw error;
     return storeVersion(text, isOpen);
   }

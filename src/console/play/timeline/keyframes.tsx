@@ -1,5 +1,5 @@
 /** The keyframes of a bar, and the button that adds one. */
-import type { JSX } from "preact";
+import type { JSX, TargetedPointerEvent } from "preact";
 import { useState } from "preact/hooks";
 import { percent } from "../../shared/format";
 import { addKeyframe, moveKeyframe, removeKeyframe } from "../commands/animate";
@@ -49,7 +49,7 @@ export function Keyframes({ bar: { span, element }, layout, drag, onSeek }: Keyf
     ui.keyframe.value = { step: store.present.value, time };
   }
 
-  function press(event: JSX.TargetedPointerEvent<HTMLElement>, from: number): void {
+  function press(event: TargetedPointerEvent<HTMLElement>, from: number): void {
     const perPixel = layout.duration / (event.currentTarget.parentElement?.clientWidth ?? 1);
     const landing = ({ by }: Pointer): number => onFrame(from + by[0] * perPixel);
     drag(event, {

@@ -1,6 +1,6 @@
 /** The bars of the elements, their cuts and gaps, and the playhead. */
 import { PinchGesture } from "@use-gesture/vanilla";
-import type { JSX } from "preact";
+import type { CSSProperties, JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Ruler } from "../../shared/components";
 import { percent } from "../../shared/format";
@@ -63,7 +63,7 @@ function TrimTip({
   const video = bar.element.type === "video" ? bar.footage : undefined;
   const at = video && sourceTime(video, time - bar.span.start);
   return (
-    <div class="trim-tip card" role="tooltip" style={{ "--left": `${pointer.left}px`, top: pointer.top }}>
+    <div class="trim-tip card" role="tooltip" style={{ "--left": `${pointer.left}px`, top: `${pointer.top}px` }}>
       {video && (
         <Thumb
           url={asText(video.source_url)}
@@ -81,7 +81,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
   const scroller = useRef<HTMLDivElement>(null);
   const tracks = useRef<HTMLDivElement>(null);
   /** The point of the tracks that stays under the pointer during a pinch. */
-  const pivot = useRef<{ x: number; fraction: number }>();
+  const pivot = useRef<{ x: number; fraction: number }>(undefined);
   const [open, setOpen] = useState<Record<string, boolean>>({});
   const [zoom, setZoom] = useState(1);
   const [moved, setDragged] = useState<Dragged>();
@@ -92,7 +92,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
   const isChained = useMemo(() => chainOf(composition, selected).length > 1, [composition, selected]);
   const lanes = allLanes.filter(([{ span }]) => scenesAbove(span.path).every((scene) => open[scene]));
   const position = (seconds: number): number => Math.min(1, seconds / duration);
-  const between = (start: number, end: number): JSX.CSSProperties => ({
+  const between = (start: number, end: number): CSSProperties => ({
     left: percent(position(start)),
     right: percent(1 - position(end)),
   });

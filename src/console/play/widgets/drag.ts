@@ -23,8 +23,8 @@ export interface Drag {
 }
 
 /** Returns the function with which a `pointerdown` handler within `surface` says what its drag does. */
-export function useDrag(surface: RefObject<Element>): (down: PointerEvent, drag: Drag) => void {
-  const current = useRef<Drag & { step: number }>();
+export function useDrag(surface: RefObject<Element | null>): (down: PointerEvent, drag: Drag) => void {
+  const current = useRef<Drag & { step: number }>(undefined);
   useLayoutEffect(() => {
     if (!surface.current) return undefined;
     const gesture = new DragGesture(

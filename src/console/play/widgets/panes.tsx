@@ -1,5 +1,5 @@
 /** Controls that choose one of a few: tabs and segments. */
-import type { JSX } from "preact";
+import type { JSX, TargetedKeyboardEvent } from "preact";
 import { Icon } from "./icons";
 
 const ICONS = {
@@ -13,7 +13,7 @@ const ICONS = {
 export type Tab = keyof typeof ICONS;
 
 export function Tabs({ tabs, tab, onChange }: { tabs: Tab[]; tab: Tab; onChange: (tab: Tab) => void }): JSX.Element {
-  function onKeyDown({ key, currentTarget }: JSX.TargetedKeyboardEvent<HTMLElement>): void {
+  function onKeyDown({ key, currentTarget }: TargetedKeyboardEvent<HTMLElement>): void {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[key];
     if (by) currentTarget.querySelectorAll("button")[(tabs.indexOf(tab) + by + tabs.length) % tabs.length]?.focus();
   }
