@@ -1,6 +1,7 @@
 //! `POST /v1/preview`: single frames of a composition as an image, the render of a window, or all findings of validation.
 
 mod failure;
+mod finding;
 mod options;
 mod window;
 
@@ -16,13 +17,14 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use self::failure::refused;
+pub(crate) use self::finding::JudgedBody;
 pub(super) use self::options::Options;
 use super::access::{Cost, strict_rejection};
 use super::body::{RenderBody, WarningBody};
 use super::context::{Edge, Shared};
 use super::creation::Prologue;
 use super::describe::merged_warnings;
-use super::error::{ApiError, Code, Detail, ErrorBody};
+use super::error::{ApiError, Code, ErrorBody};
 use super::extract::{JsonBody, Workspace};
 use super::openapi::FileBytes;
 use super::params::Params;
@@ -87,49 +89,6 @@ pub(crate) struct ImageBody {
 pub(crate) enum JsonResult {
     DryRun(DryRunBody),
     Image(ImageBody),
-}
-
-/// A validation error or warning.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Violation)]
-pub(crate) struct JudgedBody {
-    /// `error` or `warning`.
-    pub(super) severity: &'static str,
-    /// Field path, such as `elements[1].text_color`.
-    path: String,
-    /// Machine-readable code.
-    code: String,
-    /// Human-readable message.
-    message: String,
-    /// The nearest known name or value.
-    suggestion: Option<String>,
-    /// In a batch's dry run: the number, from 1, of a row that the message names and the path does not.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub(crate) other_row: Option<usize>,
-    /// True if the output would be wrong: a preview draws it, but a render, or that row of a batch, fails.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    fails: bool,
-}
-
-impl JudgedBody {
-    /// A warning, which is an error if a render is rejected for it.
-    fn of_render(warning: Warning) -> Self {
-        if warning.fails {
-            Self::error(warning)
-        } else {
-            warning.into()
-        }
-    }
-
-    /// An error whose code is not that of a violation.
-    pub(super) fn error(finding: Warning) -> Self {
-        Self {
-            severity: "error",
-            ..finding.into()
-        }
-    }
 }
 
 /// Preview or validate a composition.
@@ -577,38 +536,4 @@ pub(super) fn violation(path: &str, code: ViolationCode, message: impl Into<Stri
         message: message.into(),
         suggestion: None,
     }])
-}
-
-impl From<Violation> for JudgedBody {
-    fn from(violation: Violation) -> Self {
-        Detail::from(violation).into()
-    }
-}
-
-impl From<Detail> for JudgedBody {
-    fn from(detail: Detail) -> Self {
-        Self {
-            severity: "error",
-            path: detail.path,
-            code: detail.code,
-            message: detail.message,
-            suggestion: detail.suggestion,
-            other_row: detail.other_row,
-            fails: false,
-        }
-    }
-}
-
-impl From<Warning> for JudgedBody {
-    fn from(warning: Warning) -> Self {
-        Self {
-            severity: "warning",
-            path: warning.path,
-            code: warning.code,
-            message: warning.message,
-            suggestion: None,
-            other_row: None,
-            fails: warning.fails,
-        }
-    }
 }

@@ -31,7 +31,7 @@ fn with(mut object: Value, mut fields: Value) -> Value {
 }
 
 fn text(fields: Value) -> Value {
-    json!({"elements": [with(json!({"type": "text", "text": "Hi"}), fields)]})
+    json!({"elements": [with(json!({"type": "text", "text": "Hi", "duration": 2}), fields)]})
 }
 
 fn audio(fields: Value) -> Value {

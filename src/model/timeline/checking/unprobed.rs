@@ -139,8 +139,10 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
     let mut warnings = resolved
         .map(|(mut timeline, mut warnings)| {
             timeline.index_spans();
-            let is_hidden = |warning: &Warning| warning.code == WarningCode::FilterHidden.as_str();
-            warnings.retain(|warning| is_certain && is_hidden(warning));
+            let is_of_redaction = |warning: &Warning| {
+                warning.failure_code().is_some() && warning.fallback_code().is_none()
+            };
+            warnings.retain(|warning| is_certain && is_of_redaction(warning));
             warnings.extend(timeline.slips(&known, BUDGET));
             for warning in &mut warnings {
                 let depends_on_source = matches!(
