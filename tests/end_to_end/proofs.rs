@@ -111,7 +111,7 @@ async fn warnings_are_those_of_the_full_size() -> Result<()> {
     write(&turn, &template, &json!([{"width": 1920}, {"width": 1921}]))?;
     expect(&turn, BATCH, 0, "1 with warnings").await?;
     let page = fs::read_to_string(turn.bench.file("proofs/index.html"))?;
-    assert!(page.contains("padded_to_even") && !page.contains("qr_unscannable"));
+    assert!(page.contains("padded_to_even") && !page.contains("qr_un"));
     Ok(())
 }
 

@@ -130,21 +130,23 @@ fn preset(element: &Element, path: &str, report: &mut Report<'_>) {
     let Some(name) = &text.style.animation_preset else {
         return;
     };
-    let message = if text.style.word_animation.is_some() {
-        "animation_preset is ignored because word_animation is set".to_owned()
+    let (code, message) = if text.style.word_animation.is_some() {
+        let message = "animation_preset is ignored because word_animation is set";
+        (WarningCode::UnknownAnimationPreset, message.to_owned())
     } else if Preset::called(name).is_some() {
         return;
     } else {
         let names = PRESETS.iter();
         let names = names.flat_map(|row| row.aliases.iter().copied().chain([row.name]));
-        let meant = nearest(name, names).map(|meant| format!("; did you mean {meant}?"));
-        format!(
-            "unknown animation preset {name:?}: the text is not animated{}",
-            meant.unwrap_or_default()
-        )
+        let remedy = nearest(name, names).map_or_else(
+            || "GET /v1/capabilities lists the names".to_owned(),
+            |meant| format!("did you mean {meant}?"),
+        );
+        let message =
+            format!("unknown animation preset {name:?}: the text is not animated; {remedy}");
+        (WarningCode::PresetNotFound, message)
     };
-    let path = member(path, "animation_preset");
-    report.warning(&path, WarningCode::UnknownAnimationPreset, message);
+    report.warning(&member(path, "animation_preset"), code, message);
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Finds QR codes that scanners are unlikely to read.
 
 mod content;
-mod obstruction;
+pub(super) mod obstruction;
 #[cfg(test)]
 mod tests;
 
@@ -20,6 +20,14 @@ const MIN_MODULE_PIXELS: f64 = 2.0;
 const RECOMMENDED_MODULE_PIXELS: f64 = 4.0;
 /// The least difference in luma between the modules and their white background, 0 to 1.
 const MIN_CONTRAST: f64 = 0.4;
+
+/// Why a code may not scan in a frame, with the remedy.
+enum Fault {
+    /// Some scanners still read it.
+    Faint,
+    /// It is cut, covered or too small.
+    Unreadable(String),
+}
 
 /// `known` is by element index. `budget` limits the elements times frames that are searched for covers.
 pub(crate) fn warnings(timeline: &Timeline, known: &[Known], mut budget: usize) -> Vec<Warning> {
@@ -60,24 +68,29 @@ fn unscannable(
         let at = timeline.time_of(frame);
         let layer = timeline.unclipped_layer(element, at)?;
         let own = fault(&layer, modules, output_scale(timeline, element, at)?);
-        Some(own.or_else(|| {
+        let unreadable = own.or_else(|| {
             let grid = obstruction::Grid::of(timeline, element, modules, at)?;
             grid.cut_off().or_else(|| {
                 *budget = budget.checked_sub(known.len())?;
                 grid.covered(obstruction::covers(timeline, element, known, at))
             })
-        }))
+        });
+        let faint = is_faint(&layer).then_some(Fault::Faint);
+        Some(unreadable.map(Fault::Unreadable).or(faint))
     });
-    let faults: Vec<String> = samples.collect::<Option<_>>()?;
-    let message = format!(
-        "the QR code may not scan: {}",
-        faults.get(faults.len() / 2)?
-    );
-    Some(Warning::of(
-        element.path(),
-        WarningCode::QrUnscannable,
-        message,
-    ))
+    let faults: Vec<Fault> = samples.collect::<Option<_>>()?;
+    let reason = match faults.get(faults.len() / 2)? {
+        Fault::Faint => "its fill is too light for its white background; use a dark fill",
+        Fault::Unreadable(reason) => reason,
+    };
+    let is_draft = timeline.composition.render_scale < 1.0;
+    let (code, verb) = if is_draft || faults.iter().any(|one| matches!(one, Fault::Faint)) {
+        (WarningCode::QrUnscannable, "may")
+    } else {
+        (WarningCode::QrUnreadable, "does")
+    };
+    let message = format!("the QR code {verb} not scan: {reason}");
+    Some(Warning::of(element.path(), code, message))
 }
 
 /// Output pixels per pixel of the element's box, along the more compressed axis.
@@ -95,16 +108,10 @@ fn output_scale(timeline: &Timeline, element: &Element, at: MediaTime) -> Option
 fn fault(layer: &Layer, modules: f64, scale: f64) -> Option<String> {
     let side = layer.size.0.min(layer.size.1);
     let module = side / modules;
-    let is_faint = match &layer.graphic.as_ref()?.fill {
-        Fill::Solid(color) => is_light(*color),
-        Fill::Gradient(gradient) => gradient.stops.iter().any(|stop| is_light(stop.color)),
-    };
     let decoration = layer.decoration.unwrap_or(Decoration::NONE);
     // A finder pattern needs one light module around it.
     let reach = side / 2.0 - f64::from(QR_MARGIN - 1) * module;
-    if is_faint {
-        Some("its fill is too light for its white background; use a dark fill".to_owned())
-    } else if decoration.mask.is_some() {
+    if decoration.mask.is_some() {
         // Even a circle cuts the corners of the smallest code.
         Some(
             "mask_shape cuts its finder patterns; put the code on a larger shape instead"
@@ -121,6 +128,16 @@ fn fault(layer: &Layer, modules: f64, scale: f64) -> Option<String> {
             )
         })
     }
+}
+
+fn is_faint(layer: &Layer) -> bool {
+    layer
+        .graphic
+        .as_ref()
+        .is_some_and(|graphic| match &graphic.fill {
+            Fill::Solid(color) => is_light(*color),
+            Fill::Gradient(gradient) => gradient.stops.iter().any(|stop| is_light(stop.color)),
+        })
 }
 
 fn is_light(Rgba { r, g, b, a }: Rgba) -> bool {

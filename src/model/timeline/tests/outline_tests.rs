@@ -201,7 +201,12 @@ fn a_qr_code_that_may_not_scan_is_reported() {
         [{"border_color": "red", "border_width": 14}, {"border_color": "red", "border_width": 6}],
     ]);
     for case in cases.as_array().unwrap() {
-        assert_eq!(findings(&code(&case[0])), "qr_unscannable [0]", "{case}");
+        let expected = if case[0]["fill"].is_null() {
+            "qr_unreadable [0]"
+        } else {
+            "qr_unscannable [0]"
+        };
+        assert_eq!(findings(&code(&case[0])), expected, "{case}");
         assert_eq!(findings(&code(&case[1])), "", "{case}");
     }
     let draft = with(code(&json!({})), &json!({"render_scale": 0.5}));
@@ -209,7 +214,7 @@ fn a_qr_code_that_may_not_scan_is_reported() {
     let scene = with(code(&json!({})), &json!({"type": "scene", "scale": 50}));
     assert_eq!(
         findings(&json!({"elements": [scene]})),
-        "qr_unscannable [0].[0]"
+        "qr_unreadable [0].[0]"
     );
 }
 

@@ -66,12 +66,13 @@ fn presets_that_change_nothing_are_reported() {
     let (code, path, message) = &unknown[0];
     assert_eq!(
         (code.as_str(), path.as_str()),
-        ("unknown_animation_preset", "elements[0].animation_preset")
+        ("preset_not_found", "elements[0].animation_preset")
     );
     assert!(message.ends_with("did you mean typewriter?"), "{message}");
     let words = json!({"style": "box", "words": [{"text": "x", "start": 0, "end": 1}]});
     let ignored = warned(json!({"animation_preset": "fade", "word_animation": words}));
-    assert_eq!(ignored.len(), 1, "{ignored:?}");
+    let codes = Vec::from_iter(ignored.iter().map(|(code, ..)| code));
+    assert_eq!(codes, ["unknown_animation_preset"]);
 }
 
 /// A text in a box in a scene, with the fields of the composition, the scene, the box and the text.

@@ -64,14 +64,18 @@ fn a_code_that_is_cut_off_is_reported() {
     let scene =
         |width: u32| json!({"type": "scene", "width": width, "elements": [code(&json!({}))]});
     for (element, expected) in [
-        (code(&json!({"x": 80})), "qr_unscannable [0]"),
+        (code(&json!({"x": 80})), "qr_unreadable [0]"),
+        (
+            code(&json!({"x": 80, "fill": "yellow"})),
+            "qr_unreadable [0]",
+        ),
         (code(&json!({"x": 120})), ""),
         (code(&json!({"x": -200})), "element_off_canvas [0]"),
-        (scene(150), "qr_unscannable [0].[0]"),
+        (scene(150), "qr_unreadable [0].[0]"),
         (scene(300), ""),
         (
             with(scene(300), &json!({"y": 550})),
-            "qr_unscannable [0].[0]",
+            "qr_unreadable [0].[0]",
         ),
     ] {
         let body = canvas(&[element]);
@@ -101,9 +105,9 @@ fn a_covered_code_is_reported() {
         ] {
             let body = canvas(&[with(on_finder.clone(), &fields), code(&json!({}))]);
             let warnings = inked_timeline(&body, Vec::new()).layout_warnings(|_| true);
-            let is_reported = warnings
-                .iter()
-                .any(|one| one.message.contains("elements[0] covers it"));
+            let is_reported = warnings.iter().any(|one| {
+                one.code == "qr_unreadable" && one.message.contains("elements[0] covers it")
+            });
             assert_eq!(is_reported, expected, "{body}");
         }
     }
