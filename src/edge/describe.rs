@@ -359,11 +359,21 @@ fn frame_rate(composition: &Outline, job: &Job) -> FrameRate {
 fn summary(request: &AcceptedRequest, job: &Job, details: &Details) -> CompositionBody {
     let composition = &request.composition;
     let probed = job.frames.zip(planned_rate(job));
-    let (width, height) = match (&job.artifact, &details.found) {
-        _ if !request.has_late_size => (composition.width, composition.height),
+    let output = match (&job.artifact, &details.found) {
         (Some(artifact), _) => (artifact.width, artifact.height),
         (None, Some(found)) => (found.width, found.height),
         (None, None) => (0, 0),
+    };
+    // The default canvas takes the shape of a video that it would crop. Rounding changes a shape far less.
+    let ratio = |(width, height): (u32, u32)| f64::from(width) / f64::from(height);
+    let canvas = (composition.width, composition.height);
+    let is_reshaped = composition.output_format.facts().holds != Holds::Sound
+        && output.0.min(output.1) > 0
+        && !(0.7..1.5).contains(&(ratio(output) / ratio(canvas)));
+    let (width, height) = if request.has_late_size || is_reshaped {
+        output
+    } else {
+        canvas
     };
     CompositionBody {
         width: u64::from(width),

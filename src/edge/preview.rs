@@ -37,7 +37,7 @@ use crate::openapi::errors;
 use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
-use crate::timeline::{FrameLayout, Timeline};
+use crate::timeline::FrameLayout;
 use framelane_model::capability::Capability;
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
@@ -248,13 +248,6 @@ pub(super) async fn respond(
         }
         refused(error)
     })?;
-    if !Timeline::has_default_size(expanded.json.value())
-        && !LateRequest::has_late_size(expanded.json.value())
-    {
-        drawn
-            .warnings
-            .retain(|warning| warning.code != WarningCode::SourceCropped.as_str());
-    }
     drawn.warnings = expanded.locate(drawn.warnings);
     if let Some(FrameLayout {
         elements, boxes, ..

@@ -24,7 +24,8 @@ use crate::render::lut;
 use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
 use crate::timeline::{
-    LayoutCache, MixPlan, Source, TextBlock, TextMeasure, Timeline, speech_tracks, subtitles,
+    LayoutCache, MixPlan, Resolver, Source, TextBlock, TextMeasure, Timeline, speech_tracks,
+    subtitles,
 };
 use framelane_model::speech::{Speech, Timing};
 
@@ -200,19 +201,24 @@ pub(super) fn resolve(
     };
     let limits = Limits {
         duration: limits.0,
+        pixels: tools.settings().pixels,
         render_pixels: limits.1,
         ..Limits::default()
     };
-    let (mut timeline, resolved) =
-        Timeline::resolve(composition, infos, &speech, &measure, &limits)
-            .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
-    timeline.index_spans();
-    warnings.extend(resolved);
+    let resolver = Resolver {
+        composition,
+        sources: infos,
+        speech: &speech,
+        measure: &measure,
+        limits: &limits,
+    };
+    let checked = resolver
+        .resolve_checked(|index, info| is_opaque_source(info, &files[index]))
+        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    let timeline = checked.timeline;
+    warnings.extend(checked.warnings);
     warnings.extend(text_warnings(&text, &measure.cache, &timeline, run)?);
-    warnings.extend(timeline.layout_warnings(|element| {
-        let source = timeline.source_of(element.index);
-        source.is_some_and(|(index, info)| is_opaque_source(info, &files[index]))
-    }));
+    warnings.extend(checked.layout_warnings);
     for element in placeholders
         .iter()
         .flat_map(|placeholder| &placeholder.elements)
@@ -286,9 +292,6 @@ pub(super) fn prepare(
         .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
-        known
-            .warnings
-            .extend(late.cropped_sources(&known.timeline).unwrap_or_default());
         known.warnings.extend(late.dropped_frames(&known.timeline));
     }
     if let Some(made) = speech::instead_of_plan(

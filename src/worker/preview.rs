@@ -102,22 +102,8 @@ pub(super) fn preview(
     known.timeline.composition.render_scale = drawn_scale;
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
+        known.warnings.extend(late.dropped_frames(&known.timeline));
     }
-    // The edge drops these if the request has a size.
-    let cropped = late.and_then(|late| late.cropped_sources(&known.timeline));
-    let mut cropped = cropped.unwrap_or_else(|| known.timeline.cropped_sources());
-    cropped.extend(
-        late.iter()
-            .flat_map(|late| late.dropped_frames(&known.timeline)),
-    );
-    for unread in order
-        .placeholders
-        .iter()
-        .flat_map(|placeholder| &placeholder.elements)
-    {
-        cropped.retain(|warning| warning.path != known.timeline.composition.path_of(*unread));
-    }
-    known.warnings.extend(cropped);
     if order.is_proof {
         let damaged = proof::decode_images(tools, &known, run)?;
         known.warnings.extend(damaged);

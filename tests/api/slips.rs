@@ -84,9 +84,7 @@ async fn wrong_units_are_reported_with_the_intended_value() {
 #[tokio::test]
 async fn fields_without_their_companion_are_reported() {
     for (field, value, companion) in [
-        ("stroke_color", json!("#ff0000"), "without stroke_width"),
         ("stroke_width", json!(0.1), "without stroke_color"),
-        ("background_color", json!("#ff0000"), "true"),
         ("shadow_color", json!("#ff0000"), "without shadow_blur"),
         ("shadow_x", json!(4), "without shadow_color"),
         ("border_color", json!("#ff0000"), "without border_width"),
@@ -106,7 +104,7 @@ async fn content_that_would_be_lost_is_reported() {
     transparent["background_color"] = json!("#00000000");
     assert_warns(&[
         (
-            text(&json!({"text": "Wide ".repeat(9), "text_wrap": "nowrap"})),
+            text(&json!({"text": "Wide ".repeat(9), "text_wrap": "nowrap", "text_fit": "none"})),
             "text_off_canvas elements[0]",
             "font_size",
         ),
@@ -116,7 +114,7 @@ async fn content_that_would_be_lost_is_reported() {
             "bottom",
         ),
         (
-            text(&json!({"background": true, "x_padding": 130})),
+            text(&json!({"background": true, "x_padding": 130, "text_fit": "none"})),
             "text_off_canvas elements[0]",
             "padding",
         ),
@@ -146,6 +144,8 @@ async fn deliberate_values_are_not_reported() {
     for body in [
         png,
         text(&json!({"opacity": 80, "x_scale": "2%"})),
+        text(&json!({"text": "Wide Wide Wide Wide", "text_wrap": "nowrap"})),
+        text(&json!({"stroke_color": "#ff0000", "background_color": "navy"})),
         text(
             &json!({"x": 0, "y": 0, "x_anchor": 0, "y_anchor": 0, "text_align": "left", "leading": 1}),
         ),

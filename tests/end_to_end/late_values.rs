@@ -157,17 +157,21 @@ async fn batches_windows_and_purged_renders_have_the_format_of_their_source() ->
         &portrait,
         &json!({"format_source": null, "render_scale": 0.1}),
     );
-    for (fields, expected) in [
-        (json!({}), &["source_cropped"][..]),
-        (json!({"values": rows[1]}), &[]),
-        (json!({"width": 1280, "height": 720}), &[]),
+    for (fields, canvas, output) in [
+        (json!({}), [18, 32], [18, 32]),
+        (json!({"values": rows[1]}), [1280, 720], [128, 72]),
+        (
+            json!({"width": 1280, "height": 720}),
+            [1280, 720],
+            [128, 72],
+        ),
     ] {
         let request = with(&without_size, &fields);
-        assert_eq!(codes(&preview(api, &request).await?), expected);
-        assert_eq!(
-            codes(&turn.bench.rendered(api, &request).await?.render),
-            expected
-        );
+        assert_eq!(codes(&preview(api, &request).await?), [""; 0]);
+        let render = &turn.bench.rendered(api, &request).await?.render;
+        assert_eq!(codes(render), [""; 0]);
+        assert_eq!(size(&render["composition"]), json!(canvas));
+        assert_eq!(size(&render["output"]), json!(output));
     }
 
     let id = renders[0]["id"].as_str().unwrap();

@@ -40,7 +40,7 @@ pub use check::{
     validate_webhook,
 };
 pub use check::{validate_remove_background, validate_request, validate_speak};
-pub(crate) use contract::{Aspect, aim, flex};
+pub(crate) use contract::{Aspect, aim, flex, scaled_size};
 pub use contract::{
     Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
     Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,
@@ -55,7 +55,7 @@ pub use contract::{
     Transition, TransitionAudio, Trim, TrimKeyframe, UploadRequest, Utterance, VerticalAlign,
     Video, Visual, Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
-pub use contract::{OffsetRotate, Vertex};
+pub use contract::{CanvasOrigin, OffsetRotate, Vertex};
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
 pub use failures::Allowed;
 pub use fields::names::{Chosen, Named};

@@ -193,7 +193,7 @@ warning_codes! {
             cause: "A transition or a held frame shows what [frosted glass](elements/shape.md#backdrop-filters) blurs",
             remedy: "Let it start and end with the footage, or put both into one scene";
         TextOffCanvas = "text_off_canvas", Warning,
-            cause: "Text at rest, or its background, crosses an edge of the canvas",
+            cause: "Text at rest, or its background, crosses an edge of the canvas, and [does not shrink](elements/text.md#long-text)",
             remedy: "Reduce `font_size`, wrap it or move it";
         DurationExceedsSource = "duration_exceeds_source", Warning,
             cause: "The clip ends more than 0.25 s before its `duration`",
@@ -220,7 +220,7 @@ warning_codes! {
             cause: "A stretched `view_box` makes a stroke wider in one direction",
             remedy: "Use `shape`, or give the box and `view_box` one aspect ratio";
         QrUnscannable = "qr_unscannable", Warning,
-            cause: "A [QR code](elements/shape.md#qr-codes) is too light, too small, cut off or covered",
+            cause: "A [QR code](elements/shape.md#qr-codes) is too light, or does not scan at a `render_scale` below 1",
             remedy: "Use a dark `fill`, enlarge or move it, shorten its text, or reduce `border_radius`";
         QrMalformed = "qr_malformed", Warning,
             cause: "The link or Wi-Fi, contact or email record in a [QR code](elements/shape.md#qr-codes) is malformed; it is encoded as given",
@@ -229,13 +229,13 @@ warning_codes! {
             cause: "A factor in a percent field (`scale: 1.5`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`leading: 48`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";
         FieldWithoutEffect = "field_without_effect", Warning,
-            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is an opaque video, image or gradient, a luminance mask is black, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
+            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is opaque, a luminance mask is black, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
             remedy: "Change the field that the message names";
         LoudnessNotReached = "loudness_not_reached", Warning,
             cause: "The audio cannot reach [`encoding.loudness`](outputs.md#loudness)",
             remedy: "Check the audio, lower the target, or raise `audio_bitrate`";
         BoxClipped = "box_clipped", Warning,
-            cause: "An [isolated box](elements/box.md#overflow) cuts off a resting child or its shadow",
+            cause: "An [isolated box](elements/box.md#overflow) cuts off a resting child or its shadow, and has another child that slides",
             remedy: "Set `\"overflow\": \"visible\"`, or `clip` if the cut is intended";
         BoxOverflow = "box_overflow", Warning,
             cause: "A child exceeds its [box](elements/box.md), or a box its container",
@@ -244,10 +244,10 @@ warning_codes! {
             cause: "The text is larger than its box; with `text_fit`, at `min_font_size`",
             remedy: "Set `text_fit` or lower that size, enlarge the box or shorten the text";
         TextShrunk = "text_shrunk", Warning,
-            cause: "`text_fit` reduces a text or a caption to less than half its `font_size`",
+            cause: "A text or a caption shrinks to less than half its `font_size`",
             remedy: "Enlarge the box, shorten the text, set `overflow_wrap` or lower `font_size`";
         LowContrast = "low_contrast", Warning,
-            cause: "Text at rest without an outline or shadow has a [contrast](elements/text.md#contrast) below 2:1 with a known background",
+            cause: "Text at rest in a stated colour, without an outline or shadow, has a [contrast](elements/text.md#contrast) below 2:1 with a known background",
             remedy: "Change either colour, for example with the `contrast_color` filter, or add an outline or a shadow";
         AlphaDropped = "alpha_dropped", Warning,
             cause: "`background_color` is transparent, but the output has no alpha channel",
@@ -277,7 +277,7 @@ warning_codes! {
             cause: "No font has a character; it is drawn as □",
             remedy: "Use a font that covers it";
         UnknownAnimationPreset = "unknown_animation_preset", Warning,
-            cause: "The preset is unknown, or `word_animation` overrides it",
+            cause: "`word_animation` overrides `animation_preset`; in the `hosted` dialect, also an unknown preset",
             remedy: "Use a name from the [catalogue](elements/catalogue.md), or remove it";
         WordsDiffer = "words_differ", Warning,
             cause: "The words of `word_animation` differ from `text` and are shown instead, or one of `words` is not in `text`",
@@ -346,8 +346,8 @@ warning_codes! {
             cause: "A video has a higher frame rate than `format_source` gives the output, and stutters",
             remedy: "Set `frame_rate`";
         SourceCropped = "source_cropped", Warning,
-            cause: "The request has no size, and a video that fills the canvas loses over 40 % of its area",
-            remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`. With `format_source`, set the video's `fit`";
+            cause: "The request has no size, and a full-frame video with a `fit` or `focus` loses over 40 % of its area",
+            remedy: "Set [`format_source`](elements/late-values.md#format-of-a-source), or `width` and `height`";
         SourceStartsLate = "source_starts_late", Warning,
             cause: "The first frame is after `in_point`; transparent until then",
             remedy: "Raise `in_point`";

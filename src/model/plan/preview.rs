@@ -5,6 +5,7 @@ use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Composition, Element, ElementKind, SourceNeed};
+use crate::timeline::may_depend_on;
 pub use crate::timeline::placeholder::Placeholder;
 use crate::timeline::placeholder::{is_used_by, requested_seconds};
 
@@ -67,7 +68,7 @@ pub fn placeholders(
     uses.filter_map(|(index, used)| {
         let users = || visible().filter(|element| is_used_by(&used, element));
         let is_needed = composition.background_image_url.as_ref() == Some(&used.url)
-            || users().any(may_be_shown);
+            || users().any(|user| may_be_shown(user) || may_depend_on(composition, user));
         (!is_needed).then(|| Placeholder {
             index,
             kind: used.kind,

@@ -2,6 +2,7 @@
 
 mod captioning;
 mod checking;
+mod correcting;
 mod evaluating;
 mod resolving;
 mod sources;
@@ -17,6 +18,8 @@ pub(crate) use captioning::words;
 pub use captioning::{subtitle_file, subtitles};
 pub use checking::stills::StillsBeyond;
 pub use checking::unprobed::layout_warnings;
+pub(crate) use correcting::may_depend_on;
+pub use correcting::{Checked, Resolver};
 pub use evaluating::boxes::{ElementBox, ElementSpan, FrameLayout};
 pub use evaluating::transitions::Passage;
 pub use resolving::cuts::Removed;

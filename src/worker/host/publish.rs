@@ -258,11 +258,7 @@ impl Output<'_> {
         facts: PlanFacts,
     ) -> Result<TaskOutput, Failure> {
         let (plan, findings) = (self.take(plan).await?, self.take(findings).await?);
-        let Prepared {
-            mut order,
-            late,
-            has_default_size,
-        } = self.prepared().await?;
+        let Prepared { mut order, late } = self.prepared().await?;
         if let Some(late) = &late {
             let file = self.take(&order.out.join(late::NUMBERS_FILE)).await?;
             let numbers = accept::read_json(&file).await?;
@@ -274,11 +270,8 @@ impl Output<'_> {
             (order.composition, _) = late::validate_render(late, &numbers, &limits)?;
         }
         let read = accept::read_plan(&plan).await?;
-        let mut found: Findings = accept::read_json(&findings).await?;
+        let found: Findings = accept::read_json(&findings).await?;
         accept::plan(&order, &read, &found, &facts)?;
-        if has_default_size {
-            found.warnings.extend(read.timeline.cropped_sources());
-        }
         let findings = self.put_json(self.findings_key(), &found).await?;
         let object = self.put(self.key("plan"), &plan, None).await?;
         Ok(TaskOutput::Planned {

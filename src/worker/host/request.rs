@@ -9,7 +9,6 @@ use crate::composition::{Composition, Json, LateRequest, Limits, validate_reques
 use crate::failure;
 use crate::plan::{OwnFile, RequestObject};
 use crate::store::ObjectStore;
-use crate::timeline::Timeline;
 
 /// A request that the edge accepted.
 pub(super) struct Request {
@@ -19,7 +18,6 @@ pub(super) struct Request {
     /// What the edge found wrong with a row of a batch, which it cannot reject.
     pub(super) failure: Option<Failure>,
     pub(super) is_transcription: bool,
-    pub(super) has_default_size: bool,
     own_files: BTreeMap<String, OwnFile>,
 }
 
@@ -57,7 +55,6 @@ impl Request {
             late: validated.late,
             failure,
             is_transcription: request.is_transcription,
-            has_default_size: Timeline::has_default_size(json.value()),
             own_files: request.own_files,
         })
     }

@@ -33,7 +33,6 @@ const JOINED: u64 = 2;
 pub(super) struct Prepared {
     pub(super) order: PrepareOrder,
     pub(super) late: Option<LateRequest>,
-    pub(super) has_default_size: bool,
 }
 
 /// Brings a run's inputs here. They are removed with the guard, unless the caller takes them out of it.
@@ -320,7 +319,6 @@ async fn prepare(
     let prepared = Prepared {
         order,
         late: request.late,
-        has_default_size: request.has_default_size,
     };
     keep(files.dirs, &prepared).await?;
     Ok((Order::Prepare(prepared.order), prepared.late))

@@ -58,7 +58,8 @@ export function sectionsOf(
 ): [string, string[]][] {
   function applies(name: string): boolean {
     if (isOneOfSeveral && INDIVIDUAL.includes(name)) return false;
-    if (name === "background_color" && element?.type === "text") return Boolean(element.background);
+    if (name === "background_color" && element?.type === "text")
+      return Boolean(element.background ?? (element.background_color && !element.word_animation));
     if (name === "scale") return (element?.scale ?? element?.keyframes?.scale) !== undefined;
     if (name === "source_url") return !element?.speech;
     return IF_SET.includes(name) ? element?.[name] !== undefined : !(isInFlow && ["x", "y"].includes(name));

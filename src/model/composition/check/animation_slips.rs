@@ -167,7 +167,7 @@ mod tests {
                 &["counter.decimal_separator"],
             ),
             (
-                text(json!({"keyframes": {"stroke_color": red}})),
+                text(json!({"keyframes": {"stroke_color": red}, "stroke_width": 0})),
                 &["stroke_color"],
             ),
             (

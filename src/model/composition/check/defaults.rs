@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
+use super::companions::{self, CAPTION_STROKE_WIDTH};
 use crate::composition::contract::text_defaults::InheritedStyle;
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
@@ -12,9 +13,9 @@ use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
 use crate::composition::{
-    Audio, Composition, Counter, Element, ElementKind, Fill, Fit, Length, Limits, PageBreaks,
-    Primitive, RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text, TextTransform,
-    Visual, Writing,
+    Audio, CanvasOrigin, Composition, Counter, Element, ElementKind, Fill, Fit, Length, Limits,
+    PageBreaks, Primitive, RelativeDuration, RelativeEnd, Rgba, SceneElement, Shape, Size, Text,
+    TextTransform, Visual, Writing,
 };
 
 /// A scene with every field at its default.
@@ -24,6 +25,10 @@ static DEFAULT_SCENE: LazyLock<Option<SceneElement>> = LazyLock::new(|| {
 });
 
 pub(super) fn apply(composition: &mut Composition, request: &Value) {
+    companions::imply(composition, request);
+    if request["width"].is_null() && request["format_source"].is_null() {
+        composition.canvas_origin = CanvasOrigin::Default;
+    }
     // The latest visible scene of each list.
     let mut previous = BTreeMap::new();
     let canvas = (composition.width, composition.height);
@@ -191,12 +196,14 @@ fn of_text(text: &mut Text, (width, height): (u32, u32)) {
         if !stated.has("font_weight") {
             text.style.font_weight = 700;
         }
-        if stated.lacks(&["stroke", "stroke_color", "stroke_width", "background"]) {
+        if stated.lacks(&["stroke", "stroke_color", "stroke_width", "background"])
+            && !text.style.background
+        {
             text.style.stroke_color = Some(Rgba {
                 a: 255,
                 ..Rgba::NOTHING
             });
-            text.style.stroke_width = text.style.stroke_width.max(0.08);
+            text.style.stroke_width = text.style.stroke_width.max(CAPTION_STROKE_WIDTH);
         }
         if stated.lacks(&["y", "height"]) {
             text.visual.y = Length::Percent(if height > width { 68.0 } else { 85.0 });

@@ -7,6 +7,7 @@ mod aims;
 mod animation;
 mod animation_slips;
 mod changing_text;
+mod companions;
 mod defaults;
 mod element_rules;
 mod flex;

@@ -55,7 +55,8 @@ object! {
         background_gradient: Gradient, optional = Gradients;
         /// URL of an image drawn behind all elements, scaled and cropped to cover the canvas.
         background_image_url: String, optional = MEDIA_URL;
-        /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`).
+        /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`). A transparent
+        /// `background_color` implies it for `webm`.
         alpha: bool, or "false" = Bool;
         /// Video, image, text, shape, waveform, audio, media, box and scene elements. At equal `z_index`, the earlier
         /// element is drawn on top.
@@ -99,6 +100,8 @@ object! {
     } derived {
         /// It is the preview of a window, which only lists its failures.
         is_preview: bool;
+        /// What decided `width` and `height`.
+        canvas_origin: CanvasOrigin;
     } late {
         /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
         format_source = CLIP_ID;
@@ -176,6 +179,31 @@ object! {
         /// `true` plays footage on beyond the elements' ends; `false` holds their edge frames. By default, clips play on and
         /// scenes hold.
         handles: bool, optional = Bool;
+    }
+}
+
+/// What decided the size of a canvas.
+#[derive(Debug, Clone, Copy, Default, serde::Serialize, serde::Deserialize)]
+pub enum CanvasOrigin {
+    /// The request's `width` and `height`.
+    #[default]
+    Stated,
+    /// Nothing in the request.
+    Default,
+    /// The `format_source` with this index.
+    Source(usize),
+}
+
+impl CanvasOrigin {
+    pub(crate) fn is_default(self) -> bool {
+        matches!(self, Self::Default)
+    }
+}
+
+/// Compositions are compared by their values, so that stating a default gives an equal composition.
+impl PartialEq for CanvasOrigin {
+    fn eq(&self, _: &Self) -> bool {
+        true
     }
 }
 

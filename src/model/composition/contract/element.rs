@@ -37,7 +37,7 @@ object! {
         volume: f64, or "100" = Percent::FROM_ZERO;
         /// Freeze frame: source time, in seconds or as a percentage, of the frame to hold. Requires `duration` and mutes the audio.
         freeze_at: MediaTime, optional = SourceTime(Seconds::MOMENT);
-        /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
+        /// `blur` fills the rest of the box with a blurred copy, and implies `fit: "contain"`.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
         /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
         /// with `loop`.

@@ -38,7 +38,10 @@ pub use animation::{
     CurveName, CustomAnimation, CustomAnimations, CustomKeyframe, Group, KeyTime, LayoutType,
     Offset, Point, StackAlign, StackDirection, StackLayout,
 };
-pub use composition::{Composition, Destination, Encoding, S3Destination, Transition};
+pub(crate) use composition::scaled_size;
+pub use composition::{
+    CanvasOrigin, Composition, Destination, Encoding, S3Destination, Transition,
+};
 pub(super) use composition::{CompositionGiven, EncodingGiven, TransitionGiven};
 pub use content_type::ContentType;
 pub use cuts::{SilenceRemoval, SourceRange};

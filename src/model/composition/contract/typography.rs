@@ -81,7 +81,7 @@ object! {
         font_weight: u16, or "400" = Integer { min: 100, max: 900 };
         /// Font style. `bold` and `bolditalic` raise `font_weight` to at least 700.
         font_style: FontStyle, or "\"normal\"" = Choice::<FontStyle>::NEW;
-        /// Text fill colour, in CSS notation.
+        /// Text fill colour, in CSS notation. The default turns black on a light background.
         text_color: Rgba, or "\"#ffffff\"" = COLOR;
         /// Horizontal alignment of the text in its box.
         text_align: TextAlign, or "\"center\"" = Choice::<TextAlign>::NEW;
@@ -96,12 +96,12 @@ object! {
         /// Line wrapping: `wrap` breaks lines at the box width, `nowrap` only at `\n`. `balance` wraps into lines of similar
         /// length.
         text_wrap: TextWrap, or "\"wrap\"" = Choice::<TextWrap>::NEW;
-        /// Outline colour, in CSS notation. Set together with `stroke_width`.
+        /// Outline colour, in CSS notation. Without `word_animation`, it implies a `stroke_width` of 0.05.
         stroke_color: Rgba, optional = COLOR;
         /// Visible outline width in em (not pixels), 0 to 10: 0.05 is 5% of `font_size`.
         stroke_width: f64, or "0" = Number { min: 0.0, max: 10.0, above: false };
-        /// Colour of the text background (default black) if `background` is `true`, otherwise of the `word_animation`
-        /// highlight; in CSS notation.
+        /// Colour of the text background (default black), in CSS notation. It implies `background`, except with
+        /// `word_animation`, whose highlight it otherwise colours.
         background_color: Rgba, optional = COLOR;
         /// Opacity of the text background or word highlight box in percent, 0 to 100.
         background_opacity: f64, or "100" = Percent::FROM_ZERO;
@@ -120,7 +120,7 @@ object! {
         /// Word-by-word (karaoke) caption animation.
         word_animation: WordAnimation, optional = Nested::<WordAnimation>::NEW;
         /// Name of a per-character text animation, such as `typewriter`; `GET /v1/capabilities` lists them. An unknown
-        /// name is ignored with a warning.
+        /// name is rejected.
         animation_preset: String, optional = NAME;
         /// Styles of up to 5,000 words of `text`, in text order. On captions from a file or from speech, each entry styles
         /// every match.
@@ -133,9 +133,10 @@ object! {
         background_style: BackgroundStyle, or "\"block\"" = Choice::<BackgroundStyle>::NEW;
         /// Base direction of each paragraph. `auto` takes it from the first letter, the cue and the `locale`.
         text_direction: TextDirection, or "\"auto\"" = Choice::<TextDirection>::NEW;
-        /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box.
+        /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box. If the field is
+        /// absent, only a text that would leave the canvas shrinks.
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
-        /// Smallest font size for `text_fit`, in pixels, greater than 0 and at most 8192.
+        /// Smallest font size to which a text shrinks, in pixels, greater than 0 and at most 8192.
         min_font_size: f64, or "8" = FONT_SIZE;
         /// Case conversion, by the rules of the composition's `locale`.
         text_transform: TextTransform, or "\"none\"" = Choice::<TextTransform>::NEW;

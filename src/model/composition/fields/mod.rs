@@ -44,6 +44,7 @@ macro_rules! whole {
 whole![
     super::Curve,
     super::Fill,
+    super::CanvasOrigin,
     super::PathData,
     super::PathFit,
     super::RadialGeometry,

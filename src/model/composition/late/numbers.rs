@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{LateRequest, Relation};
 use crate::composition::time::FrameRate;
-use crate::composition::{Composition, Json, Limits, Violation, Warning, validate};
+use crate::composition::{CanvasOrigin, Composition, Json, Limits, Violation, Warning, validate};
 
 /// The numbers of a [`LateRequest`], in the order of its fields.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -41,7 +41,12 @@ impl LateRequest {
         limits: &Limits,
     ) -> Result<(Composition, Vec<Warning>), Vec<Violation>> {
         match validate(&Json::new(self.written(numbers)), limits) {
-            Ok((composition, mut warnings)) => {
+            Ok((mut composition, mut warnings)) => {
+                if let Some(source) = self.fields.format_source
+                    && Self::has_late_size(&self.json)
+                {
+                    composition.canvas_origin = CanvasOrigin::Source(source);
+                }
                 warnings.retain(|warning| !self.reported.contains(warning));
                 Ok((composition, warnings))
             }

@@ -1,90 +1,168 @@
-//! The warning for a video that is cropped by a canvas which the request has not chosen.
+//! Videos that are cropped by a canvas which the request has not chosen.
 
-use serde_json::Value;
-
-use crate::composition::{Element, ElementKind, Fit, LateRequest, Warning, WarningCode};
+use crate::composition::{
+    Aspect, CanvasOrigin, Composition, Element, ElementKind, Fit, Length, Limits, Size, Video,
+    Warning, WarningCode, scaled_size,
+};
 use crate::output::Holds;
 use crate::timeline::Timeline;
+use crate::timeline::correcting::{Correction, MAX_CANVAS_SIDE};
 use crate::timeline::evaluating::layout::{Natural, box_size};
 
-const DEFAULT_CANVAS: (u32, u32) = (1280, 720);
 /// The share of a video's area that may be cropped without a warning. 4:3 loses a quarter.
 const MAX_LOSS: f64 = 0.4;
+/// The shortest side of a canvas and of a render, in pixels.
+const MIN_SIDE: u32 = 16;
 
-impl Timeline {
-    /// Whether a request leaves its size to the default, which a composition cannot tell.
-    pub fn has_default_size(request: &Value) -> bool {
-        request["width"].is_null() && request["format_source"].is_null()
-    }
-
-    /// The warnings that apply if the request has the default size.
-    pub fn cropped_sources(&self) -> Vec<Warning> {
-        let composition = &self.composition;
-        if (composition.width, composition.height) != DEFAULT_CANVAS {
-            return Vec::new();
-        }
-        let remedy = "set format_source to its id, or set width and height";
-        drawn(self)
-            .filter_map(|element| cropped(self, element, "default", remedy))
-            .collect()
-    }
-}
-
-impl LateRequest {
-    /// The warnings for videos that the canvas of `format_source` crops. `None`: no source decides the canvas.
-    pub fn cropped_sources(&self, timeline: &Timeline) -> Option<Vec<Warning>> {
-        let is_unintended = |element: &&Element| {
-            let states = |field: &str| self.states(&format!("{}.{field}", element.path()));
-            self.fields.format_source != Some(element.index) && !states("fit") && !states("focus")
+pub(crate) fn warnings(
+    timeline: &Timeline,
+    limits: &Limits,
+    corrections: &mut Vec<Correction>,
+) -> Vec<Warning> {
+    let composition = &timeline.composition;
+    let (origin, remedy) = match composition.canvas_origin {
+        _ if composition.output_format.facts().holds == Holds::Sound => return Vec::new(),
+        CanvasOrigin::Stated => return Vec::new(),
+        CanvasOrigin::Default => (
+            "default",
+            "set format_source to its id, or set width and height",
+        ),
+        CanvasOrigin::Source(_) => (
+            "format_source",
+            "set fit to contain to show all of it, or to cover to accept that",
+        ),
+    };
+    let mut warnings = Vec::new();
+    for element in composition.elements.iter() {
+        let Some(crop) = Crop::of(timeline, element) else {
+            continue;
         };
-        let remedy = "set fit to contain to show all of it, or to cover to accept that";
-        let warnings = drawn(timeline)
-            .filter(is_unintended)
-            .filter_map(|element| cropped(timeline, element, "format_source", remedy));
-        Self::has_late_size(&self.json).then(|| warnings.collect())
-    }
-}
-
-fn drawn(timeline: &Timeline) -> impl Iterator<Item = &Element> {
-    let has_frames = timeline.composition.output_format.facts().holds != Holds::Sound;
-    let elements = timeline.composition.elements.iter();
-    elements.filter(move |element| has_frames && element.is_visible() && !element.is_mask())
-}
-
-fn cropped(timeline: &Timeline, element: &Element, origin: &str, remedy: &str) -> Option<Warning> {
-    let ElementKind::Video(video) = &element.kind else {
-        return None;
-    };
-    let source = timeline.source_of(element.index)?.1.video.as_ref()?;
-    let width = f64::from(source.width) * (1.0 - video.look.crop_left - video.look.crop_right);
-    let height = f64::from(source.height) * (1.0 - video.look.crop_top - video.look.crop_bottom);
-    let canvas = timeline.canvas();
-    let size = box_size(
-        &video.visual,
-        timeline.canvas_of(element),
-        Natural::Picture(width, height),
-    );
-    let fills = video.fit == Fit::Cover
-        && !video.visual.is_in_flow()
-        && size.0 >= canvas.0
-        && size.1 >= canvas.1;
-    let ratio = (width / height) / (canvas.0 / canvas.1);
-    let loss = 1.0 - ratio.min(ratio.recip());
-    // A backdrop, as behind a pillarboxed copy.
-    let shows_all = |other: &Element| {
-        other.is_visible()
-            && other.fit() == Fit::Contain
-            && other.kind.source() == element.kind.source()
-    };
-    (fills && loss > MAX_LOSS && !timeline.composition.elements.iter().any(shows_all)).then(|| {
+        let common = element.common();
+        let is_chosen = !common.stated.lacks(&["fit", "focus"]);
+        if matches!(composition.canvas_origin, CanvasOrigin::Source(own) if own == element.index || is_chosen)
+        {
+            continue;
+        }
+        if !is_chosen
+            && common
+                .keyframes
+                .as_ref()
+                .is_none_or(|keys| keys.focus.is_none())
+        {
+            let canvas = crop
+                .canvas(timeline, limits)
+                .filter(|_| may_shape_canvas(composition, element));
+            corrections.push(canvas.unwrap_or(Correction::Contain(element.index)));
+        }
         let message = format!(
             "the {origin} canvas of {}x{} crops {:.0} % of this {}x{} video; {remedy}",
-            canvas.0,
-            canvas.1,
-            100.0 * loss,
-            source.width,
-            source.height
+            composition.width,
+            composition.height,
+            100.0 * crop.loss,
+            crop.source.0,
+            crop.source.1
         );
-        Warning::of(element.path(), WarningCode::SourceCropped, message)
-    })
+        warnings.push(Warning::of(
+            element.path(),
+            WarningCode::SourceCropped,
+            message,
+        ));
+    }
+    warnings
+}
+
+/// Whether the default canvas takes the shape of this element's source if it would crop that.
+pub(crate) fn may_shape_canvas(composition: &Composition, element: &Element) -> bool {
+    let ElementKind::Video(Video { visual, .. }) = &element.kind else {
+        return false;
+    };
+    let full = Size::Length(Length::Percent(100.0));
+    // Lengths in pixels are meant for the default canvas.
+    let follows_canvas = [visual.width, visual.height] == [full; 2]
+        && matches!(
+            (visual.x, visual.y),
+            (Length::Percent(_), Length::Percent(_))
+        )
+        && !element
+            .common()
+            .animates(&[Aspect::Position, Aspect::Width, Aspect::Height]);
+    let is_frame = |other: &Element| {
+        other
+            .scene()
+            .is_some_and(|scene| scene.is_plain && scene.flex.is_none())
+    };
+    let mut others = composition
+        .elements
+        .iter()
+        .filter(|other| other.index != element.index);
+    composition.canvas_origin.is_default()
+        && follows_canvas
+        && others.all(|other| !other.is_visible() || other.visual().is_none() || is_frame(other))
+}
+
+/// A full-frame video that loses much of its area.
+struct Crop {
+    source: (u32, u32),
+    /// The size of the source after `crop_*`.
+    size: (f64, f64),
+    loss: f64,
+}
+
+impl Crop {
+    fn of(timeline: &Timeline, element: &Element) -> Option<Self> {
+        let ElementKind::Video(video) = &element.kind else {
+            return None;
+        };
+        let source = timeline.probed_source(element)?.info.video.as_ref()?;
+        let width = f64::from(source.width) * (1.0 - video.look.crop_left - video.look.crop_right);
+        let height =
+            f64::from(source.height) * (1.0 - video.look.crop_top - video.look.crop_bottom);
+        let canvas = timeline.canvas();
+        let size = box_size(
+            &video.visual,
+            timeline.canvas_of(element),
+            Natural::Picture(width, height),
+        );
+        let fills = element.is_visible()
+            && !element.is_mask()
+            && video.fit == Fit::Cover
+            && !video.visual.is_in_flow()
+            && size.0 >= canvas.0
+            && size.1 >= canvas.1;
+        let ratio = (width / height) / (canvas.0 / canvas.1);
+        let loss = 1.0 - ratio.min(ratio.recip());
+        // A backdrop, as behind a pillarboxed copy.
+        let shows_all = |other: &Element| {
+            other.is_visible()
+                && other.fit() == Fit::Contain
+                && other.kind.source() == element.kind.source()
+        };
+        let is_cropped =
+            fills && loss > MAX_LOSS && !timeline.composition.elements.iter().any(shows_all);
+        is_cropped.then_some(Self {
+            source: (source.width, source.height),
+            size: (width, height),
+            loss,
+        })
+    }
+
+    /// The canvas of its shape. `None`: that would be too small or exceed a limit.
+    fn canvas(&self, timeline: &Timeline, limits: &Limits) -> Option<Correction> {
+        let scale = (f64::from(MAX_CANVAS_SIDE) / self.size.0.max(self.size.1)).min(1.0);
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "at most 1280"
+        )]
+        let even = |side: f64| 2 * (side * scale / 2.0).round() as u32;
+        let (width, height) = (even(self.size.0), even(self.size.1));
+        let rendered = scaled_size(width, height, timeline.composition.render_scale);
+        let (across, down) = (u64::from(rendered.0), u64::from(rendered.1));
+        let is_allowed = width.min(height).min(rendered.0).min(rendered.1) >= MIN_SIDE
+            && across * down <= limits.pixels
+            && limits
+                .refuse_render(timeline.last + 1, across, down)
+                .is_none();
+        is_allowed.then_some(Correction::Canvas { width, height })
+    }
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod backdrops;
 pub(super) mod contrast;
+mod covering;
 pub(super) mod cropping;
 mod failures;
 pub(super) mod footprint;
@@ -10,6 +11,7 @@ pub(super) mod qr;
 pub(super) mod shown;
 pub(super) mod slips;
 pub(super) mod stills;
+pub(super) mod text_overflow;
 pub(super) mod unprobed;
 pub(super) mod visibility;
 pub(super) mod voices;

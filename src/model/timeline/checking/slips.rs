@@ -9,12 +9,13 @@ use crate::composition::{
 };
 use crate::output::Holds;
 use crate::timeline::Timeline;
+use crate::timeline::correcting::Correction;
 use crate::timeline::evaluating::motions::Moving;
 
 /// Seconds by which `duration` may exceed a clip: container durations include audio padding.
 const DURATION_TOLERANCE: f64 = 0.1;
 /// Elements times frames that a render evaluates for its warnings.
-const RENDER_BUDGET: usize = 1_000_000;
+pub(crate) const RENDER_BUDGET: usize = 1_000_000;
 /// The ratio of a stroke's widths from which it looks uneven.
 const UNEVEN: f64 = 1.5;
 
@@ -33,24 +34,27 @@ impl Timeline {
     /// Warnings about gaps, hidden elements, text that runs off the canvas or lacks contrast, uneven strokes, and motions,
     /// keyframes or durations beyond an element. `is_opaque` tells whether an element's source is known to have no alpha.
     pub fn layout_warnings(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Warning> {
+        self.slips(&self.all_known(is_opaque), RENDER_BUDGET, &mut Vec::new())
+    }
+
+    /// What is known about each element once the sources are probed.
+    pub(crate) fn all_known(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Known> {
         let known = |element| Known {
             time: true,
             bounds: true,
             opaque: is_opaque(element),
         };
-        self.slips(
-            &self
-                .composition
-                .elements
-                .iter()
-                .map(known)
-                .collect::<Vec<_>>(),
-            RENDER_BUDGET,
-        )
+        self.composition.elements.iter().map(known).collect()
     }
 
-    /// `known` is by element index. `budget` limits the elements times frames that each check evaluates.
-    pub(crate) fn slips(&self, known: &[Known], budget: usize) -> Vec<Warning> {
+    /// `known` is by element index. `budget` limits the elements times frames that each check evaluates. A check that knows
+    /// the right result adds it to `corrections`.
+    pub(crate) fn slips(
+        &self,
+        known: &[Known],
+        budget: usize,
+        corrections: &mut Vec<Correction>,
+    ) -> Vec<Warning> {
         let visible = || {
             self.composition
                 .elements
@@ -91,15 +95,24 @@ impl Timeline {
         warnings.extend(visible().filter_map(|element| self.uneven_stroke(element)));
         warnings.extend(super::qr::warnings(self, known, budget));
         warnings.extend(crate::timeline::evaluating::masks::lints::warnings(
-            self, known,
+            self,
+            known,
+            corrections,
         ));
         warnings.extend(crate::timeline::resolving::flex::clipping::warnings(
-            self, known,
+            self,
+            known,
+            corrections,
         ));
         warnings.extend(self.overflow_warnings(known));
         let mut contrast = super::contrast::Survey::new(self, known);
         warnings.extend(self.visibility_warnings(known, budget, &mut contrast));
-        warnings.extend(contrast.warnings(budget));
+        warnings.extend(contrast.warnings(budget, corrections));
+        for overlap in super::covering::overlapping_clips(self, known) {
+            let hidden = WarningCode::ElementHidden.as_str();
+            warnings.retain(|other| other.path != overlap.path || other.code != hidden);
+            warnings.push(overlap);
+        }
         warnings
     }
 

@@ -12,7 +12,7 @@ use crate::composition::{
 use crate::output::Holds;
 use crate::timeline::resolving::placeholder::Placeholder;
 use crate::timeline::resolving::text_fit;
-use crate::timeline::{TextMeasure, Timeline};
+use crate::timeline::{Resolver, TextMeasure};
 
 /// Bytes of text that are shaped. Further text is checked by the render.
 const SHAPING_BUDGET: usize = 4096;
@@ -130,25 +130,29 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         render_pixels: u64::MAX,
         ..Limits::default()
     };
-    let resolved = Timeline::resolve(assumed, sources, &[], measure, &limits);
+    let resolver = Resolver {
+        composition: assumed,
+        sources,
+        speech: &[],
+        measure,
+        limits: &limits,
+    };
+    let resolved = resolver.resolve_checked_with(|_| known.clone(), BUDGET);
     // The render judges what depends on its sources, or on the frames that it leaves out.
     let is_certain = is_timed
         && visible().all(|element| known[element.index].bounds && !element.has_hold())
         && composition.window.is_none()
         && composition.output_format.facts().holds != Holds::Still;
     let mut warnings = resolved
-        .map(|(mut timeline, mut warnings)| {
-            timeline.index_spans();
+        .map(|checked| {
+            let mut warnings = checked.warnings;
             let is_of_redaction = |warning: &Warning| {
                 warning.failure_code().is_some() && warning.fallback_code().is_none()
             };
             warnings.retain(|warning| is_certain && is_of_redaction(warning));
-            warnings.extend(timeline.slips(&known, BUDGET));
+            warnings.extend(checked.layout_warnings);
             for warning in &mut warnings {
-                let depends_on_source = matches!(
-                    warning.failure_code(),
-                    Some(WarningCode::ElementCovered | WarningCode::ClipsOverlap)
-                );
+                let depends_on_source = warning.failure_code() == Some(WarningCode::ElementCovered);
                 if depends_on_source || !is_certain {
                     warning.demote();
                 }

@@ -8,8 +8,8 @@ use kurbo::Shape as _;
 use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
-use super::contrast;
 use super::slips::Known;
+use super::{contrast, covering};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Aspect, Element, ElementKind, Fill, Length, Size, StackDirection, Track, Warning, WarningCode,
@@ -26,8 +26,6 @@ use crate::timeline::resolving::hidden_filters;
 /// Evenly spaced frames at which an element that seems invisible is looked for, besides those at which anything starts,
 /// ends or has a keyframe.
 const SAMPLES: u64 = 64;
-/// Frames at which a text's position is sampled.
-const TEXT_SAMPLES: u64 = 9;
 /// Side bearings and the space above capitals, in em, which may be off the canvas.
 const BEARINGS: (f64, f64) = (0.05, 0.3);
 /// Transitions that leave gaps between two opaque elements.
@@ -120,10 +118,13 @@ impl Timeline {
                             self.span(element)?,
                         );
                     }
-                    Some(Fate::Hidden(cover)) if known.time => (
-                        WarningCode::ElementHidden,
-                        self.hidden_behind(element, cover)?,
-                    ),
+                    Some(Fate::Hidden(cover)) if known.time => {
+                        let cover = self.composition.elements.get(cover)?;
+                        (
+                            covering::code_of_hidden(self, element, cover),
+                            self.hidden_behind(element, cover)?,
+                        )
+                    }
                     Some(Fate::Masked) if known.time => {
                         (WarningCode::ElementHidden, OUTSIDE_MASK.to_owned())
                     }
@@ -145,8 +146,8 @@ impl Timeline {
             && self.composition.is_offset_path(element)
     }
 
-    fn hidden_behind(&self, element: &Element, cover: usize) -> Option<String> {
-        let [own, cover] = self.stacked(element, self.composition.elements.get(cover)?)?;
+    fn hidden_behind(&self, element: &Element, cover: &Element) -> Option<String> {
+        let [own, cover] = self.stacked(element, cover)?;
         let (z_index, subject) = (
             cover.visual()?.z_index,
             if own.index == element.index {
@@ -168,7 +169,7 @@ impl Timeline {
     }
 
     /// What moves a member of a stack or box, or the follower of a path, off the canvas.
-    fn stack_remedy(&self, element: &Element) -> Option<&'static str> {
+    pub(super) fn stack_remedy(&self, element: &Element) -> Option<&'static str> {
         if element.is_in_flow() {
             return Some("check the position, anchors and size of its outermost box");
         }
@@ -227,83 +228,7 @@ impl Timeline {
         Some(grown(edges, (reach, reach)))
     }
 
-    /// By how much a text crosses which edge of the canvas, at most; `None` while it is off the canvas altogether.
-    fn overflow_at(
-        &self,
-        element: &Element,
-        at: MediaTime,
-        at_rest: bool,
-    ) -> Option<(f64, &'static str)> {
-        let (text, layer) = (
-            self.written(element, at)?,
-            self.unclipped_layer(element, at)?,
-        );
-        let mut edges = text_edges(text, layer.size);
-        if element.visual()?.clip {
-            edges = clipped(edges, layer.size);
-        }
-        let viewport = self.viewport(element, at);
-        let (width, height) = viewport.size;
-        let transform = layer
-            .rest
-            .filter(|_| at_rest)
-            .unwrap_or(layer.transform)
-            .then(&viewport.offset);
-        let [left, top, right, bottom] = layout::bounds(&transform, (width, height), edges);
-        let is_partly_on = edges[0] < edges[2]
-            && edges[1] < edges[3]
-            && right > 0.0
-            && bottom > 0.0
-            && left < width
-            && top < height;
-        let overflows = [
-            (-left, "left"),
-            (-top, "top"),
-            (right - width, "right"),
-            (bottom - height, "bottom"),
-        ];
-        overflows
-            .into_iter()
-            .max_by(|a, b| a.0.total_cmp(&b.0))
-            .filter(|_| is_partly_on)
-    }
-
-    fn text_overflow(&self, element: &Element) -> Option<String> {
-        if !matches!(element.kind, ElementKind::Text(_)) || element.is_confined_to_mask() {
-            return None;
-        }
-        let captions = self.captions_of(element.index);
-        let (pixels, edge) = if captions.is_empty() {
-            let frames = evenly(self.frames_of_element(element)?, TEXT_SAMPLES);
-            let mut samples: Vec<_> = frames
-                .filter_map(|frame| self.overflow_at(element, self.time_of(frame), false))
-                .collect();
-            samples.sort_by(|a, b| a.0.total_cmp(&b.0));
-            let median = *samples.get(samples.len() / 2)?;
-            // A ticker or rolling credits never stay in one place.
-            let resting = samples
-                .iter()
-                .filter(|sample| (sample.0 - median.0).abs() < 0.02 * self.canvas().1);
-            (resting.count() as u64 * 3 >= TEXT_SAMPLES).then_some(median)?
-        } else {
-            let middles = captions
-                .iter()
-                .map(|cue| MediaTime::from((cue.span.0 + cue.span.1).ratio() / 2));
-            let samples =
-                middles.filter_map(|at| self.overflow_at(element, at, !element.is_animated()));
-            samples.max_by(|a, b| a.0.total_cmp(&b.0))?
-        };
-        let remedy = self.stack_remedy(element);
-        let remedy = remedy.unwrap_or("reduce font_size or the padding, let it wrap in a narrower width, or check x, y and the anchors");
-        (pixels >= 1.0).then(|| {
-            format!(
-                "text runs about {pixels:.0} px off the {edge} edge of {}; {remedy}",
-                self.frame_of(element)
-            )
-        })
-    }
-
-    fn frame_of(&self, element: &Element) -> &'static str {
+    pub(super) fn frame_of(&self, element: &Element) -> &'static str {
         match self
             .composition
             .ancestors(element)

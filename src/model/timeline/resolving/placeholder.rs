@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Audio, Composition, Element, ElementKind, SourceKind, SourceUse, Video};
-use crate::timeline::{AudioInfo, FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
+use crate::timeline::{AudioInfo, FrameTable, MediaInfo, Source, Timeline, VideoInfo, YuvColor};
 
 /// The digest of every stand-in.
 pub(crate) const STAND_IN_DIGEST: Digest = Digest([0; 32]);
@@ -53,6 +53,14 @@ pub(crate) fn requested_seconds(element: &Element) -> Option<f64> {
         clip.out_point
             .map_or(clip.in_point.as_f64() + played, MediaTime::as_f64),
     )
+}
+
+impl Timeline {
+    /// The source that an element shows or plays, unless that is a stand-in.
+    pub(crate) fn probed_source(&self, element: &Element) -> Option<&Source> {
+        let source = self.sources.get(self.source_of(element.index)?.0)?;
+        (source.digest != STAND_IN_DIGEST).then_some(source)
+    }
 }
 
 impl Placeholder {

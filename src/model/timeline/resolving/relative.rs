@@ -18,6 +18,10 @@ impl Timeline {
     /// Whether this timeline is one of `request`: only what probing and text layout decide may differ.
     pub fn is_of(&self, request: Composition) -> bool {
         let (mut expected, actual) = (request.snapped(), &self.composition);
+        let mut corrections = self.corrections.iter();
+        if !corrections.all(|correction| correction.apply(&mut expected).is_some()) {
+            return false;
+        }
         if expected.has_relative_times() {
             (expected.duration, expected.relative_end) = (actual.duration, None);
         }

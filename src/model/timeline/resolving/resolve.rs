@@ -77,8 +77,10 @@ pub struct Timeline {
     pub(crate) boxes: super::flex::Layouts,
     /// The paths of `"focus": "face"`, by element index.
     pub(crate) cameras: BTreeMap<usize, crate::faces::camera::Camera>,
-    /// The smallest factor that `text_fit` applies to the font size, by element index.
+    /// The smallest factor by which a font size was reduced to fit, by element index.
     pub(crate) text_scales: BTreeMap<usize, f64>,
+    /// What was changed in `composition` to avoid a warning.
+    pub(crate) corrections: Vec<crate::timeline::correcting::Correction>,
     /// The words and lines that motions move, by element index.
     pub(crate) text_boundaries: BTreeMap<usize, text_units::ElementBoundaries>,
 }
@@ -283,6 +285,7 @@ impl Timeline {
             boxes: Default::default(),
             cameras: BTreeMap::new(),
             text_scales: BTreeMap::new(),
+            corrections: Vec::new(),
             text_boundaries: BTreeMap::new(),
         }
     }

@@ -2,6 +2,8 @@
 
 pub(super) mod aim_tests;
 pub(super) mod animation_tests;
+pub(super) mod companion_tests;
+pub(super) mod covering_tests;
 pub(super) mod cut_tests;
 pub(super) mod easing_tests;
 pub(super) mod handle_tests;

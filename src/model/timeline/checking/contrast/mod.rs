@@ -20,10 +20,11 @@ use super::slips::Known;
 use super::visibility::text_edges;
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Aspect, Element, ElementKind, Rgba, Size, TextStyle, Warning, WarningCode,
+    Aspect, Composition, Element, ElementKind, Rgba, Size, TextStyle, Warning, WarningCode,
 };
 use crate::scene::{Evaluated, Homography};
 use crate::timeline::Timeline;
+use crate::timeline::correcting::Correction;
 use crate::timeline::resolving::placeholder::STAND_IN_DIGEST;
 
 /// The lowest contrast ratio without a warning.
@@ -39,6 +40,8 @@ struct Finding {
     color: Rgba,
     background: ColorRange,
     ratio: f64,
+    /// Whether letters in the element's own `text_color` have low contrast, as opposed to only styled words.
+    is_of_text_color: bool,
     transform: Homography,
 }
 
@@ -146,7 +149,11 @@ impl<'a> Survey<'a> {
     }
 
     /// `budget` limits the elements times frames that are evaluated. Texts beyond it are not reported.
-    pub(crate) fn warnings(mut self, budget: usize) -> Vec<Warning> {
+    pub(crate) fn warnings(
+        mut self,
+        budget: usize,
+        corrections: &mut Vec<Correction>,
+    ) -> Vec<Warning> {
         let timeline = self.timeline;
         let mut frames_left = budget / timeline.composition.elements.len().max(1);
         let mut warnings = Vec::new();
@@ -161,8 +168,15 @@ impl<'a> Survey<'a> {
                 }
                 Some(_) => {}
                 None => {
-                    let path = timeline.composition.path_of(index);
-                    warnings.extend(candidate.settled().map(|finding| warning(path, finding)));
+                    let element = &timeline.composition.elements[index];
+                    if let Some(finding) = candidate.settled() {
+                        warnings.push(warning(element.path(), finding));
+                        if finding.is_of_text_color
+                            && may_turn_black(&timeline.composition, element)
+                        {
+                            corrections.push(Correction::BlackText(index));
+                        }
+                    }
                 }
             }
             self.candidates.remove(&index);
@@ -199,6 +213,13 @@ fn uncertain_frames(timeline: &Timeline, element: &Element) -> Option<Range<u64>
     [visual.width, visual.height]
         .contains(&Size::Auto)
         .then(|| first..timeline.frame_from(end))
+}
+
+/// Whether an element is a text that is white only by default, and is checked.
+pub(crate) fn may_turn_black(composition: &Composition, element: &Element) -> bool {
+    is_plain_text(element)
+        && !element.common().stated.has("text_color")
+        && composition.inherited_style(element).text_color.is_none()
 }
 
 /// Whether an element is a text whose constant colours alone make it readable.
@@ -253,13 +274,17 @@ fn verdict(
         let filled = background.under(style.background_color.unwrap_or(Rgba::BLACK));
         background = background.mixed(filled, style.background_opacity);
     }
-    let worst = letter_colors(style)
+    let colors = letter_colors(style);
+    let is_of_text_color = colors.contains(&style.text_color)
+        && background.best_contrast(style.text_color) < MIN_CONTRAST;
+    let worst = colors
         .into_iter()
         .filter(|color| f64::from(color.a) / 255.0 * layer.opacity > DIMMED)
         .map(|color| Finding {
             color,
             background,
             ratio: background.best_contrast(color),
+            is_of_text_color,
             transform: item.transform,
         })
         .min_by(|a, b| a.ratio.total_cmp(&b.ratio));

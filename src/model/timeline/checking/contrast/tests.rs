@@ -52,7 +52,10 @@ fn composition(mut case: Value) -> Composition {
         case = json!({"elements": case});
     }
     complete(&mut case);
-    let body = with(json!({"width": 800, "height": 400}), case);
+    let body = with(
+        json!({"width": 800, "height": 400, "text_color": "white"}),
+        case,
+    );
     let validated = validate(&Json::new(body.clone()), &Limits::default());
     validated
         .unwrap_or_else(|error| panic!("{body}: {error:?}"))
@@ -156,7 +159,8 @@ fn readable_texts_need_no_frames_of_their_own() {
 fn simultaneous_texts_share_their_frames_within_the_budget() {
     let timeline = pages("navy");
     for (frames, expected) in [(5, 0), (6, 10), (60, 100)] {
-        let warnings = Survey::new(&timeline, &[KNOWN; 100]).warnings(frames * 100);
+        let warnings =
+            Survey::new(&timeline, &[KNOWN; 100]).warnings(frames * 100, &mut Vec::new());
         assert_eq!(warnings.len(), expected, "{frames}");
     }
 }

@@ -130,8 +130,9 @@ pub(super) fn covers<'a>(
         .collect()
 }
 
-/// `None` also for what may be transparent anywhere, such as a path or an image with alpha.
-fn hidden_area(
+/// The part of the canvas that an element hides. `None` also for what may be transparent anywhere, such as a path or an
+/// image with alpha.
+pub(crate) fn hidden_area(
     timeline: &Timeline,
     element: &Element,
     known: &[Known],

@@ -27,14 +27,17 @@ fn codes(fields: &Value, is_opaque: bool) -> Vec<String> {
 
 #[test]
 fn only_an_element_that_is_never_visible_is_hidden() {
-    for fields in [
-        json!({}),
-        json!({"x": "25%", "width": "50%"}),
-        json!({"motion": [{"type": "ken_burns_in"}]}),
+    for (fields, code) in [
+        (json!({}), "element_covered"),
+        (json!({"x": "25%", "width": "50%"}), "element_hidden"),
+        (
+            json!({"motion": [{"type": "ken_burns_in"}]}),
+            "element_covered",
+        ),
     ] {
         assert_eq!(
             codes(&fields, true),
-            ["elements[1] element_hidden"],
+            [format!("elements[1] {code}")],
             "{fields}"
         );
         assert!(codes(&fields, false).is_empty(), "{fields}");

@@ -6,10 +6,15 @@ use crate::composition::{Element, ElementKind, Fill, Rgba, Warning, WarningCode}
 use crate::timeline::Timeline;
 use crate::timeline::checking::slips::Known;
 use crate::timeline::checking::visibility::solid;
+use crate::timeline::correcting::Correction;
 use crate::timeline::evaluating::motions;
 
 /// `known` is by element index.
-pub(crate) fn warnings(timeline: &Timeline, known: &[Known]) -> Vec<Warning> {
+pub(crate) fn warnings(
+    timeline: &Timeline,
+    known: &[Known],
+    corrections: &mut Vec<Correction>,
+) -> Vec<Warning> {
     let composition = &timeline.composition;
     // Any source may decide when a scene or the output ends.
     let is_timed = known.iter().all(|one| one.time);
@@ -18,7 +23,17 @@ pub(crate) fn warnings(timeline: &Timeline, known: &[Known]) -> Vec<Warning> {
         let Some(mask) = composition.mask_of(element) else {
             continue;
         };
-        warnings.extend(opaque_matte(timeline, element, mask, known[mask.index]));
+        let opaque = opaque_matte(timeline, element, mask, known[mask.index]);
+        let may_be_photo = match &mask.kind {
+            ElementKind::Video(video) => {
+                video.may_be_image && timeline.probed_source(mask).is_none()
+            }
+            kind => matches!(kind, ElementKind::Image(_)),
+        };
+        if opaque.is_some() && may_be_photo && !element.common().stated.has("mask_mode") {
+            corrections.push(Correction::LuminanceMask(element.index));
+        }
+        warnings.extend(opaque);
         warnings.extend(black_matte(element, mask));
         if is_timed {
             warnings.extend(early_end(timeline, element, mask));

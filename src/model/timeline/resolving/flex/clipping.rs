@@ -6,6 +6,7 @@ use crate::scene::Homography;
 use crate::timeline::Timeline;
 use crate::timeline::checking::slips::Known;
 use crate::timeline::checking::visibility::text_edges;
+use crate::timeline::correcting::Correction;
 use crate::timeline::evaluating::drawn::{self, Edges, both, clipped, grown, intersection};
 use crate::timeline::evaluating::evaluate::content_area;
 use crate::timeline::evaluating::{layout, looks};
@@ -20,13 +21,22 @@ struct Paint {
 }
 
 /// One warning for each box that cuts off a resting descendant. `known` is by element index.
-pub(crate) fn warnings(timeline: &Timeline, known: &[Known]) -> Vec<Warning> {
+pub(crate) fn warnings(
+    timeline: &Timeline,
+    known: &[Known],
+    corrections: &mut Vec<Correction>,
+) -> Vec<Warning> {
     let survey = Survey { timeline, known };
     let elements = timeline.composition.elements.iter();
-    elements
-        .filter(|element| element.flex().is_some() && element.is_visible())
-        .filter_map(|element| survey.warning(element))
-        .collect()
+    let mut warnings = Vec::new();
+    for element in elements.filter(|element| element.flex().is_some() && element.is_visible()) {
+        let warning = survey.warning(element);
+        if warning.is_some() && !survey.reveals(element) {
+            corrections.push(Correction::VisibleOverflow(element.index));
+        }
+        warnings.extend(warning);
+    }
+    warnings
 }
 
 struct Survey<'a> {
@@ -79,6 +89,19 @@ impl Survey<'_> {
         })
     }
 
+    /// Whether a descendant slides, and may rely on the box's edge to hide it.
+    fn reveals(&self, parent: &Element) -> bool {
+        let slides = |motion: &Motion| motion.kind.name.starts_with("slide");
+        let children = self.timeline.composition.children(Some(parent.index));
+        children.filter(|child| child.is_visible()).any(|child| {
+            travels(child)
+                || child
+                    .visual()
+                    .is_some_and(|visual| visual.motion.iter().any(slides))
+                || child.is_plain_box() && !child.asks_to_clip() && self.reveals(child)
+        })
+    }
+
     /// What the descendants of a box paint in it without motions, by ascending index.
     fn children(&self, parent: &Element, at: MediaTime) -> Vec<Paint> {
         let timeline = self.timeline;
@@ -121,7 +144,7 @@ impl Survey<'_> {
         Some(own.into_iter().chain(children).collect())
     }
 
-    /// What an element paints in its box of `size`, with the dense part of its shadow and without its children.
+    /// What an element paints in its box of `size`, with the dense part of its shadow and blur, and without its children.
     fn own_edges(&self, element: &Element, size: (f64, f64), at: MediaTime) -> Option<Edges> {
         let visual = element.visual().filter(|_| !element.is_blank())?;
         let mut edges = match &element.kind {
@@ -161,12 +184,12 @@ impl Survey<'_> {
             let (x, y) = shadow.offset;
             edges = both(edges, [left + x, top + y, right + x, bottom + y]);
         }
-        Some(edges)
+        Some(grown(edges, (visual.filter_blur, visual.filter_blur)))
     }
 }
 
 /// Whether an element moves through its box, as a ticker or a reel of digits does.
-fn travels(element: &Element) -> bool {
+pub(crate) fn travels(element: &Element) -> bool {
     let moves = |motion: &Motion| motion.custom.is_some();
     element.common().animates(&[Aspect::Position])
         || element.offset_path().is_some()

@@ -104,31 +104,6 @@ fn a_percentage_is_a_share_of_the_source() {
 }
 
 #[test]
-fn a_portrait_clip_after_a_landscape_one_warns_unless_it_has_a_fit() {
-    for (fit, warnings) in [(None, 1), (Some("cover"), 0), (Some("contain"), 0)] {
-        let body = json!({"format_source": "clip", "elements": [clip("video", json!({})),
-            {"type": "video", "source_url": "https://a.example/b", "time": {"after": "clip"}, "fit": fit}]});
-        let (timeline, _) = resolved(
-            &body,
-            vec![
-                video(160, 90, frames(0, 30, 30)),
-                video(90, 160, frames(0, 30, 30)),
-            ],
-        )
-        .unwrap();
-        assert_eq!(
-            validated(&body)
-                .late
-                .unwrap()
-                .cropped_sources(&timeline)
-                .unwrap()
-                .len(),
-            warnings
-        );
-    }
-}
-
-#[test]
 fn a_faster_clip_raises_a_low_rate_and_otherwise_warns() {
     for (first, second, given, rate, warnings) in [
         (1, 30, None, 30, 0),

@@ -7,7 +7,7 @@ use crate::capability::Capability;
 use crate::composition::{Dialect, Json, Limits, Outline, Validated, validate, validate_request};
 use crate::template::{Missing, Template};
 use crate::timeline::captioning::subtitles;
-use crate::timeline::testing::{Lines, frames, picture, sound, try_resolve, video};
+use crate::timeline::testing::{Lines, frames, picture, sound, video};
 use crate::timeline::tests::scene_tests::with;
 use crate::timeline::{FrameTable, MediaInfo, Source, Timeline};
 
@@ -141,27 +141,6 @@ fn a_source_gives_its_size_and_the_nearest_standard_rate() {
         error.starts_with("format_source: the source's width"),
         "{error}"
     );
-}
-
-#[test]
-fn only_a_large_loss_of_a_full_frame_video_is_a_crop() {
-    for (size, fields, warnings) in [
-        ((90, 160), json!({}), 1),
-        ((100, 100), json!({}), 1),
-        ((160, 120), json!({}), 0),
-        ((90, 160), json!({"fit": "contain"}), 0),
-        ((90, 160), json!({"width": "50%"}), 0),
-        ((90, 160), json!({"crop_bottom": 0.6}), 0),
-    ] {
-        let body = json!({"elements": [clip("video", fields)]});
-        let (timeline, _) =
-            try_resolve(&body, vec![video(size.0, size.1, frames(0, 30, 30))]).unwrap();
-        assert_eq!(
-            timeline.cropped_sources().len(),
-            warnings,
-            "{size:?} {body}"
-        );
-    }
 }
 
 #[test]

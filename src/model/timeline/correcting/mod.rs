@@ -1,0 +1,209 @@
+//! Right results that only the layout reveals. The checks name a [`Correction`] with their warning, and the composition is
+//! resolved and checked again with it. A composition without such a warning is resolved once.
+
+mod shrinking;
+#[cfg(test)]
+pub(super) mod tests;
+
+use serde::{Deserialize, Serialize};
+use shaders::catalogue::MaskMode;
+
+use super::checking::slips::{Known, RENDER_BUDGET};
+use super::checking::{contrast, cropping};
+use super::{MediaInfo, ResolveError, Resolved, Source, TextMeasure, Timeline};
+use crate::composition::flex::Overflow;
+use crate::composition::{Composition, Element, ElementKind, Fit, Limits, Rgba, Size, Warning};
+use crate::speech::Speech;
+
+/// One correction can reveal the need for another, as in nested boxes. What is left after this many keeps its warning.
+const ROUNDS: usize = 5;
+/// The longer side of a canvas that takes the shape of a video, at most, in pixels.
+pub(crate) const MAX_CANVAS_SIDE: u32 = 1280;
+
+/// A change to a field that the request leaves to its default, or to a font size. Numbers are element indices.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Correction {
+    /// For `source_cropped`, if the video is the only visual element.
+    Canvas { width: u32, height: u32 },
+    /// For `source_cropped` otherwise.
+    Contain(usize),
+    /// For `box_clipped`.
+    VisibleOverflow(usize),
+    /// For `low_contrast`. The default is white, so black contrasts wherever that does not.
+    BlackText(usize),
+    /// For an opaque image as the element's mask.
+    LuminanceMask(usize),
+    /// For `text_off_canvas`.
+    FontScale { element: usize, scale: f64 },
+}
+
+impl Correction {
+    /// `None`: it does not suit the composition, which a worker's plan could claim.
+    pub(crate) fn apply(self, composition: &mut Composition) -> Option<()> {
+        let elements = &mut composition.elements;
+        match self {
+            Self::Canvas { width, height } => {
+                let is_possible = [width, height]
+                    .iter()
+                    .all(|side| (1..=MAX_CANVAS_SIDE).contains(side));
+                (is_possible && composition.canvas_origin.is_default()).then_some(())?;
+                (composition.width, composition.height) = (width, height);
+            }
+            Self::Contain(index) => match &mut elements.get_mut(index)?.kind {
+                ElementKind::Video(video) => video.fit = Fit::Contain,
+                _ => return None,
+            },
+            Self::VisibleOverflow(index) => match &mut elements.get_mut(index)?.kind {
+                ElementKind::Scene(scene) => scene.flex.as_mut()?.overflow = Overflow::Visible,
+                _ => return None,
+            },
+            Self::BlackText(index) => match &mut elements.get_mut(index)?.kind {
+                ElementKind::Text(text) => text.style.text_color = Rgba::BLACK,
+                _ => return None,
+            },
+            Self::LuminanceMask(index) => {
+                elements.get_mut(index)?.visual_mut()?.mask_mode = MaskMode::Luminance;
+            }
+            Self::FontScale { element, scale } => match &mut elements.get_mut(element)?.kind {
+                ElementKind::Text(text) if scale > 0.0 && scale <= 1.0 => {
+                    shrinking::scale_font(&mut text.style, scale);
+                }
+                _ => return None,
+            },
+        }
+        Some(())
+    }
+}
+
+/// Whether a correction of another element, or of the canvas, may depend on this element's source.
+pub(crate) fn may_depend_on(composition: &Composition, element: &Element) -> bool {
+    let Some(visual) = element.visual().filter(|_| !composition.is_hosted()) else {
+        return false;
+    };
+    let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
+        && element.common().duration.is_none();
+    let visible = || composition.elements.iter().filter(|one| one.is_visible());
+    // Contrast is not judged where a stand-in of unknown extent may be. It is never low on the default background.
+    let is_painted = |one: &Element| match &one.kind {
+        ElementKind::Text(text) => text.style.background,
+        kind => matches!(kind, ElementKind::Shape(_) | ElementKind::Scene(_)),
+    };
+    let decides_contrast = (is_open || [visual.width, visual.height].contains(&Size::Auto))
+        && visible().any(|one| contrast::may_turn_black(composition, one))
+        && (composition.background() != Rgba::BLACK
+            || composition.background_gradient.is_some()
+            || visible().any(is_painted));
+    decides_contrast || cropping::may_shape_canvas(composition, element)
+}
+
+/// A corrected timeline, with its spans indexed.
+#[derive(Debug)]
+pub struct Checked {
+    /// The timeline.
+    pub timeline: Timeline,
+    /// The warnings of [`Timeline::resolve`].
+    pub warnings: Vec<Warning>,
+    /// Those of [`Timeline::layout_warnings`] that remain, and those about cropped videos.
+    pub layout_warnings: Vec<Warning>,
+    /// The corrections that these name.
+    named: Vec<Correction>,
+}
+
+/// The arguments of [`Timeline::resolve`].
+#[expect(missing_debug_implementations, reason = "a text engine has none")]
+pub struct Resolver<'a> {
+    /// What the client asked for.
+    pub composition: Composition,
+    /// Its probed sources.
+    pub sources: Vec<Source>,
+    /// The speech of each source.
+    pub speech: &'a [Speech],
+    /// Lays text out.
+    pub measure: &'a dyn TextMeasure,
+    /// The limits of the output.
+    pub limits: &'a Limits,
+}
+
+impl Resolver<'_> {
+    /// Resolves, checks and corrects. `is_opaque` tells whether the source with an index is known to have no alpha.
+    ///
+    /// # Errors
+    /// As [`Timeline::resolve`].
+    pub fn resolve_checked(
+        &self,
+        is_opaque: impl Fn(usize, &MediaInfo) -> bool,
+    ) -> Result<Checked, ResolveError> {
+        let known = |timeline: &Timeline| {
+            timeline.all_known(|element| {
+                let source = timeline.source_of(element.index);
+                source.is_some_and(|(index, info)| is_opaque(index, info))
+            })
+        };
+        self.resolve_checked_with(known, RENDER_BUDGET)
+    }
+
+    /// The same with the arguments of [`Timeline::slips`].
+    pub(crate) fn resolve_checked_with(
+        &self,
+        known: impl Fn(&Timeline) -> Vec<Known>,
+        budget: usize,
+    ) -> Result<Checked, ResolveError> {
+        let check = |(timeline, warnings): Resolved| {
+            let mut named = Vec::new();
+            let mut layout_warnings = timeline.slips(&known(&timeline), budget, &mut named);
+            layout_warnings.extend(cropping::warnings(&timeline, self.limits, &mut named));
+            Checked {
+                timeline,
+                warnings,
+                layout_warnings,
+                named,
+            }
+        };
+        let mut checked = check(self.resolve(&[], |_| {})?);
+        if self.composition.is_hosted() {
+            return Ok(checked);
+        }
+        let mut texts = shrinking::Texts::default();
+        for _ in 0..ROUNDS {
+            let mut added = std::mem::take(&mut checked.named);
+            if added.is_empty() {
+                // They come last, because the other corrections move the edges that texts cross.
+                added = texts.corrections(self, &checked)?;
+            }
+            if added.is_empty() {
+                break;
+            }
+            let corrections = [checked.timeline.corrections, added].concat();
+            checked = check(self.resolve(&corrections, |_| {})?);
+        }
+        if shrinking::shrink_pages(&mut checked, self.measure) {
+            checked = check((checked.timeline, checked.warnings));
+        }
+        texts.report(&mut checked);
+        Ok(checked)
+    }
+
+    /// Resolves the composition after `corrections`, and then `change`.
+    fn resolve(
+        &self,
+        corrections: &[Correction],
+        change: impl FnOnce(&mut Composition),
+    ) -> Result<Resolved, ResolveError> {
+        let mut composition = self.composition.clone();
+        for correction in corrections {
+            correction.apply(&mut composition);
+        }
+        change(&mut composition);
+        let sources = self.sources.clone();
+        let (mut timeline, warnings) =
+            Timeline::resolve(composition, sources, self.speech, self.measure, self.limits)?;
+        for correction in corrections {
+            if let Correction::FontScale { element, scale } = *correction {
+                *timeline.text_scales.entry(element).or_insert(1.0) *= scale;
+            }
+        }
+        timeline.corrections = corrections.to_vec();
+        timeline.index_spans();
+        Ok((timeline, warnings))
+    }
+}

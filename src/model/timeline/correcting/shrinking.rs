@@ -1,0 +1,287 @@
+//! Searches the font sizes at which long texts stay on the canvas. Boxes, stacks and line breaks all depend on the size,
+//! so each step resolves the composition, for all texts together.
+
+use std::collections::BTreeSet;
+
+use super::{Checked, Correction, Resolver};
+use crate::composition::{
+    CaptionsOutput, Composition, Curve, CurveName, Element, ElementKind, Motion, TextFit,
+    TextStyle, Warning, WarningCode,
+};
+use crate::timeline::checking::text_overflow::{Excess, SAMPLES, TOLERANCE};
+use crate::timeline::evaluating::drawn::upright_bounds;
+use crate::timeline::evaluating::{layout, text_units};
+use crate::timeline::resolving::flex::clipping::travels;
+use crate::timeline::{ResolveError, TextMeasure, Timeline};
+
+/// Steps of the bisection.
+const STEPS: usize = 8;
+/// The distance that a shrunk text keeps from the edges that it crossed, as a share of the canvas's shorter side.
+const MARGIN: f64 = 0.02;
+/// Text whose size exceeds this share of the canvas's shorter side is a graphic.
+const MAX_SIZE: f64 = 1.0 / 3.0;
+
+pub(super) fn scale_font(style: &mut TextStyle, scale: f64) {
+    style.font_size *= scale;
+    for word in &mut style.words {
+        word.style.font_size = word.style.font_size.map(|size| size * scale);
+    }
+}
+
+/// A text that still crosses an edge in this style is placed there, and not too long.
+fn one_letter(style: &TextStyle) -> TextStyle {
+    TextStyle {
+        text: Some("H".to_owned()),
+        word_animation: None,
+        words: Vec::new(),
+        has_spans: false,
+        counter: None,
+        ..style.clone()
+    }
+}
+
+fn style_of(element: &Element) -> Option<&TextStyle> {
+    match &element.kind {
+        ElementKind::Text(text) => Some(&text.style),
+        _ => None,
+    }
+}
+
+/// The bisection for one text or page.
+struct Search {
+    element: usize,
+    /// At its full size.
+    excess: Excess,
+    margin: f64,
+    /// The factor of its font size that is used, and one that is too large.
+    low: f64,
+    high: f64,
+}
+
+impl Search {
+    /// `None`: the text is not to shrink.
+    fn new(
+        timeline: &Timeline,
+        element: &Element,
+        style: &TextStyle,
+        excess: Excess,
+    ) -> Option<Self> {
+        let shorter = timeline.canvas().0.min(timeline.canvas().1);
+        let transform = &excess.transform;
+        let is_upright = transform.b.abs() + transform.c.abs() < 1e-6
+            && upright_bounds(transform, [0.0, 0.0, 1.0, 1.0]).is_some();
+        let is_fixed = style.text_fit == TextFit::None && element.common().stated.has("text_fit");
+        let shrinks = excess.pixels() >= TOLERANCE
+            && is_upright
+            && !is_fixed
+            && style.marquee.is_none()
+            && style.largest_font_size() * transform.d.abs() <= MAX_SIZE * shorter;
+        shrinks.then(|| Self {
+            element: element.index,
+            excess,
+            margin: MARGIN * shorter,
+            low: (style.min_font_size / style.font_size).min(1.0),
+            high: 1.0,
+        })
+    }
+
+    fn middle(&self) -> f64 {
+        self.low.midpoint(self.high)
+    }
+
+    fn sides(&self, timeline: &Timeline) -> Option<[f64; 4]> {
+        let element = &timeline.composition.elements[self.element];
+        Some(timeline.excess(element, self.excess.at)?.sides)
+    }
+
+    fn is_within(&self, timeline: &Timeline) -> bool {
+        self.sides(timeline)
+            .is_some_and(|sides| sides.iter().all(|side| *side < TOLERANCE))
+    }
+
+    /// Halves the range. `timeline` has the text at [`Self::middle`].
+    fn step(&mut self, timeline: &Timeline) {
+        let is_clear = |(now, before): (f64, f64)| {
+            now < if before < TOLERANCE {
+                TOLERANCE
+            } else {
+                -self.margin
+            }
+        };
+        let sides = self.sides(timeline);
+        if sides.is_some_and(|sides| sides.into_iter().zip(self.excess.sides).all(is_clear)) {
+            self.low = self.middle();
+        } else {
+            self.high = self.middle();
+        }
+    }
+}
+
+/// The texts with the warning `text_off_canvas`.
+fn crossing(checked: &Checked) -> impl Iterator<Item = &Element> {
+    let warnings = checked.layout_warnings.iter();
+    let paths = BTreeSet::from_iter(
+        warnings
+            .filter(|warning| warning.code == WarningCode::TextOffCanvas.as_str())
+            .map(|warning| warning.path.as_str()),
+    );
+    let elements = checked.timeline.composition.elements.iter();
+    elements.filter(move |element| paths.contains(element.path()))
+}
+
+/// The excess of a text without pages. `None`: it moves for half of its time, as credits do.
+fn resting_excess(timeline: &Timeline, element: &Element) -> Option<Excess> {
+    let scrolls = |motion: &Motion| motion.easing == Curve::Named(CurveName::Linear);
+    let may_roll = timeline.lineage(element).any(|part| {
+        travels(part)
+            || timeline.composition.is_grouped(part)
+            || part
+                .visual()
+                .is_some_and(|visual| visual.motion.iter().any(scrolls))
+    });
+    let (excess, resting) = timeline.usual_excess(element, TOLERANCE)?;
+    (!may_roll || 2 * resting > SAMPLES).then_some(excess)
+}
+
+/// The texts without pages that were searched, by element index.
+#[derive(Default)]
+pub(super) struct Texts {
+    searched: BTreeSet<usize>,
+    too_long: BTreeSet<usize>,
+}
+
+impl Texts {
+    /// The font scales of the texts that cross an edge and were not searched before.
+    pub(super) fn corrections(
+        &mut self,
+        resolver: &Resolver<'_>,
+        checked: &Checked,
+    ) -> Result<Vec<Correction>, ResolveError> {
+        let timeline = &checked.timeline;
+        let mut searches: Vec<Search> = crossing(checked)
+            .filter(|element| timeline.captions_of(element.index).is_empty())
+            .filter(|element| self.searched.insert(element.index))
+            .filter_map(|element| {
+                // Before `text_fit` has changed it.
+                let style = style_of(&resolver.composition.elements[element.index])?;
+                Search::new(timeline, element, style, resting_excess(timeline, element)?)
+            })
+            .collect();
+        let probe = |searches: &[Search], change: &dyn Fn(&Search, &mut TextStyle)| {
+            let resolved = resolver.resolve(&timeline.corrections, |composition| {
+                skip_cues(composition);
+                for search in searches {
+                    if let ElementKind::Text(text) = &mut composition.elements[search.element].kind
+                    {
+                        change(search, &mut text.style);
+                    }
+                }
+            });
+            resolved.map(|(timeline, _)| timeline)
+        };
+        if !searches.is_empty() {
+            let letters = probe(&searches, &|_, style| *style = one_letter(style))?;
+            searches.retain(|search| search.is_within(&letters));
+        }
+        if !searches.is_empty() {
+            let smallest = probe(&searches, &|search, style| scale_font(style, search.low))?;
+            let too_long = searches.extract_if(.., |search| !search.is_within(&smallest));
+            self.too_long.extend(too_long.map(|search| search.element));
+        }
+        if searches.is_empty() {
+            return Ok(Vec::new());
+        }
+        for _ in 0..STEPS {
+            let halved = probe(&searches, &|search, style| {
+                scale_font(style, search.middle());
+            })?;
+            for search in &mut searches {
+                search.step(&halved);
+            }
+        }
+        let correction = |search: Search| Correction::FontScale {
+            element: search.element,
+            scale: search.low,
+        };
+        Ok(searches.into_iter().map(correction).collect())
+    }
+
+    /// Replaces the warnings of the texts that no size fits.
+    pub(super) fn report(&self, checked: &mut Checked) {
+        for index in &self.too_long {
+            let element = &checked.timeline.composition.elements[*index];
+            let warning = checked.layout_warnings.iter_mut().find(|warning| {
+                warning.path == element.path()
+                    && warning.code == WarningCode::TextOffCanvas.as_str()
+            });
+            if let (Some(warning), Some(style)) = (warning, style_of(element)) {
+                let message = format!(
+                    "the text is too long for the canvas even at its min_font_size of {} px; shorten it, let it wrap within \
+                     the canvas, or lower min_font_size",
+                    style.min_font_size
+                );
+                *warning = Warning::of(element.path(), WarningCode::TextTooLong, message);
+            }
+        }
+    }
+}
+
+/// Saves the layout of the captions from files and transcripts that cannot move another text.
+fn skip_cues(composition: &mut Composition) {
+    for index in 0..composition.elements.len() {
+        let element = &composition.elements[index];
+        let is_alone = !element.is_in_flow() && !composition.is_grouped(element);
+        if let ElementKind::Text(text) = &mut composition.elements[index].kind
+            && is_alone
+            && text.style.cue_field().is_some()
+        {
+            text.style.captions_output = CaptionsOutput::File;
+        }
+    }
+}
+
+/// Shrinks each caption page that crosses an edge, down to `min_font_size`. Returns whether there was one.
+pub(super) fn shrink_pages(checked: &mut Checked, measure: &dyn TextMeasure) -> bool {
+    let elements = BTreeSet::from_iter(crossing(checked).map(|element| element.index));
+    let timeline = &mut checked.timeline;
+    let mut has_changed = false;
+    for page in 0..timeline.captions.len() {
+        if elements.contains(&timeline.captions[page].element) {
+            has_changed |= shrink_page(timeline, page, measure).is_some();
+        }
+    }
+    if has_changed {
+        timeline.text_boundaries = text_units::boundaries(timeline, measure);
+    }
+    has_changed
+}
+
+/// `None`: the page stays as it is.
+fn shrink_page(timeline: &mut Timeline, page: usize, measure: &dyn TextMeasure) -> Option<()> {
+    let caption = &timeline.captions[page];
+    let element = &timeline.composition.elements[caption.element];
+    let excess = timeline.excess_of_page(element, caption)?;
+    let mut search = Search::new(timeline, element, &caption.style, excess)?;
+    let width = layout::text_width(element.visual()?, timeline.canvas_of(element).0);
+    let requested = style_of(element)?.font_size;
+    let full = caption.clone();
+    let set = |timeline: &mut Timeline, mut style: TextStyle, scale: f64| {
+        scale_font(&mut style, scale);
+        let caption = &mut timeline.captions[page];
+        caption.lines = measure.measure(&style, width);
+        caption.style = style;
+    };
+    set(timeline, one_letter(&full.style), 1.0);
+    if !search.is_within(timeline) {
+        timeline.captions[page] = full;
+        return None;
+    }
+    for _ in 0..STEPS {
+        set(timeline, full.style.clone(), search.middle());
+        search.step(timeline);
+    }
+    set(timeline, full.style, search.low);
+    let smallest = timeline.text_scales.entry(search.element).or_insert(1.0);
+    *smallest = smallest.min(timeline.captions[page].style.font_size / requested);
+    Some(())
+}
