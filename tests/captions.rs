@@ -1,8 +1,4 @@
 //! Spoken words of a text: what each style looks like when a word begins, while it is spoken, and afterwards.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use serde_json::{Value, json};
 

@@ -1,9 +1,5 @@
 //! Colours and places held to the formulas of the contract, which `tests/golden/formulas.py` works out apart from the
 //! renderer.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use framelane::render::Graph;
 use serde_json::{Value, json};

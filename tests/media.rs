@@ -2,7 +2,6 @@
 //! the test itself put into the pictures.
 
 #![expect(
-    clippy::unwrap_used,
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
     reason = "a test that cannot be set up has failed, and its numbers are small"

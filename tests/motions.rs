@@ -1,8 +1,4 @@
 //! What motions look like: each at several moments of a second at 20 frames a second.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use serde_json::{Value, json};
 

@@ -1,10 +1,6 @@
 //! Random compositions of all that pictures can do: whatever validates is drawn, and the GPU draws what the reference does.
 //!
 //! `FRAMELANE_CASES` sets how many there are.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use std::collections::{BTreeMap, BTreeSet};
 

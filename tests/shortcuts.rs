@@ -1,8 +1,4 @@
 //! Every shortcut of both backends against the reference, on real footage.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use framelane::media::Plane;
 use framelane::render::path::Path;

@@ -1,8 +1,4 @@
 //! What changes from one element to the next look like: each at five moments of a second at 20 frames a second.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use framelane::composition::capabilities;
 use serde_json::{Value, json};

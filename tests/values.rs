@@ -1,9 +1,5 @@
 //! Every value of every list that decides pixels, in the order of its list: no two look alike, and each keeps its look. Whoever
 //! exchanges two of them changes the picture of their list.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use framelane::composition::capabilities;
 use serde_json::{Value, json};

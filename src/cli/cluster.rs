@@ -406,7 +406,7 @@ mod tests {
                 "cert", "two", "--role", "render", "--dir", &ca, "--out", &two, "--json",
             ],
         ] {
-            run(&parsed(words).unwrap()).unwrap();
+            assert_eq!(run(&parsed(words).unwrap()).unwrap(), ExitCode::SUCCESS);
         }
         let who = post(|Extension(peer): Extension<Peer>| async move { peer.name });
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,5 +1,4 @@
 //! Who gets in, whose things they reach, and how often and how much they may ask.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::Ordering;
 

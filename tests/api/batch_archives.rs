@@ -1,5 +1,4 @@
 //! A finished batch as one ZIP archive.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::io::Write as _;
 use std::sync::atomic::Ordering;

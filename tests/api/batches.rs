@@ -1,5 +1,4 @@
 //! `/v1/batches`, and the leader's feeding of rows.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
 //! A wall clock that differs from log time.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::atomic::Ordering;
 

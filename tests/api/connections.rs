@@ -1,5 +1,4 @@
 //! Requests that hold a connection for long: however many one workspace opens, others are served.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::time::Duration;
 

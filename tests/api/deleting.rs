@@ -1,5 +1,4 @@
 //! Purging renders; listing uploads; deleting uploads and imports.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::Arc;
 

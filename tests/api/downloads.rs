@@ -1,5 +1,4 @@
 //! The memory of subtitle files and transcripts, which are read whole.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::pin::pin;
 use std::sync::atomic::Ordering;

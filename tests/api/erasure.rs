@@ -1,5 +1,4 @@
 //! `erase_row`: a purge that also removes the row's cells from its batch.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use actors::ports::Coordinator as _;
 use cluster::command::Command;

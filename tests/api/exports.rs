@@ -1,5 +1,4 @@
 //! Batches of exports as they are: `columns`, `where` and `skip_invalid`.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use actors::ports::Coordinator as _;
 use framelane::store::{ObjectStore as _, keys};

@@ -1,5 +1,4 @@
 //! One workspace's expensive requests leave threads and memory to the others, and to its own batches.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

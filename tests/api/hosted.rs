@@ -1,5 +1,4 @@
 //! Clients of the hosted product: added fields and routes, and the `hosted` dialect.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::atomic::Ordering;
 

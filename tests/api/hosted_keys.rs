@@ -1,5 +1,4 @@
 //! `/v1/api-keys` of the hosted dialect.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use axum::body::Body;
 use serde_json::{Value, json};

@@ -1,5 +1,4 @@
 //! Webhook signatures, secrets and the delivery log in the hosted dialect.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
 //! The scope, expiry and last use of API keys.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
 //! What one client may take, and what ends with its key: none of it at the cost of others.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

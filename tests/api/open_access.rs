@@ -1,5 +1,4 @@
 //! When a server without keys is open.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::Arc;
 

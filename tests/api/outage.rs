@@ -1,6 +1,5 @@
 //! While the store does not answer, nothing is shown as if it were not there, and what was committed
 //! is answered as such.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::Ordering;
 

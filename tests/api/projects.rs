@@ -1,5 +1,4 @@
 //! Templates in requests, and `/v1/projects`.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use actors::ports::Coordinator as _;
 use cluster::command::{Command, Trim};

@@ -1,5 +1,4 @@
 //! The access and audit log.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use futures::FutureExt as _;
 use serde_json::json;

@@ -1,5 +1,4 @@
 //! The quota of minutes, for renders whose sources determine their duration.
-#![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::atomic::Ordering;
 

@@ -1,5 +1,4 @@
 //! Strict quotas, and the limits on renders and batches that wait for speech.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::Ordering;
 

@@ -1,5 +1,4 @@
 //! `POST /v1/workbooks/csv`, with the real child process.
-#![expect(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

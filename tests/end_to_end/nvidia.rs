@@ -1,8 +1,4 @@
 //! NVENC and NVDEC: GStreamer's real elements, on the stand-in driver of `tests/support/nvidia`.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use std::fs;
 use std::path::PathBuf;

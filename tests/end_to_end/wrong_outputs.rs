@@ -194,7 +194,7 @@ async fn the_last_picture_holds_where_black_would_show() -> Result<()> {
 
     let request = json!({"elements": [{"type": "video", "source_url": origin.url("tall.mp4")}]});
     let rendered = bench.rendered(&api, &request).await?;
-    let probe = chaos::measure::probe(&rendered.file).await?;
+    let probe = chaos::measure::probe::probe(&rendered.file).await?;
     let side = |name| probe["streams"][0][name].as_u64().unwrap_or_default();
     assert_eq!(side("width") * 16, side("height") * 9);
     assert_eq!(rendered.render["output"]["height"], side("height"));

@@ -1,8 +1,4 @@
 //! Shapes, gradients, masks, text options and animation, as drawn.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 mod aiming;
 mod blocks;

@@ -64,6 +64,12 @@ impl Expansion<'_> {
         }
     }
 
+    /// Drops the reports of [`Self::lint_empty`] from the warning `first` on.
+    pub(super) fn forget_empty_texts(&mut self, first: usize) {
+        let is_empty = |warning: &mut Warning| warning.code == WarningCode::TextEmpty.as_str();
+        self.warnings.extract_if(first.., is_empty).for_each(drop);
+    }
+
     /// Warns about `{{- v }}`. `source` is the placeholder's content, and a slice of `field`.
     pub(super) fn lint_whitespace_control(&mut self, field: &str, source: &str, path: &str) {
         let has_lone_minus = source

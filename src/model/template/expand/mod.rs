@@ -369,11 +369,15 @@ impl<'a> Expansion<'a> {
         match verdict {
             Verdict::Kept => {
                 self.size.0 += 1;
+                let earlier = self.warnings.len();
                 let expanded = if element.is_object() {
                     self.container(element, path)
                 } else {
                     self.budget.copy(element).unwrap_or_default()
                 };
+                if self.warnings.len() > earlier && expanded["visible"] == false {
+                    self.forget_empty_texts(earlier);
+                }
                 self.push(expanded, path, list);
             }
             Verdict::Dropped(field) => {

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use super::Expansion;
 use super::copies::{DIRECTIVES, Role};
-use crate::composition::{ViolationCode, Warning, WarningCode, member};
+use crate::composition::{ViolationCode, member};
 use crate::template::budget::ENTRY_BYTES;
 use crate::template::expression::{Item, Type, printed};
 use crate::template::origins::ValuePath;
@@ -167,15 +167,10 @@ impl<'a> Expansion<'a> {
             .filter(|(key, _)| !(has_directives && DIRECTIVES.contains(&key.as_str())));
         let capacity = fields.clone().count() + usize::from(gets_tag);
         let mut object = self.budget.object(capacity).unwrap_or_default();
-        let earlier = self.warnings.len();
         for (key, value) in fields {
             if let Some((key, value)) = self.fill_field(key, value, place, path) {
                 object.insert(key, value);
             }
-        }
-        if self.warnings.len() > earlier && object.get("visible") == Some(&Value::Bool(false)) {
-            let is_empty = |warning: &mut Warning| warning.code == WarningCode::TextEmpty.as_str();
-            self.warnings.extract_if(earlier.., is_empty).for_each(drop);
         }
         Value::Object(object)
     }
