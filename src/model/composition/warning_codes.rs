@@ -196,17 +196,17 @@ warning_codes! {
             cause: "Text at rest, or its background, crosses an edge of the canvas, and [does not shrink](elements/text.md#long-text)",
             remedy: "Reduce `font_size`, wrap it or move it";
         DurationExceedsSource = "duration_exceeds_source", Warning,
-            cause: "The clip ends more than 0.25 s before its `duration`",
+            cause: "The clip ends more than 0.25 s before its `duration`, and is not [held automatically](elements/video.md#automatic-holds)",
             remedy: "Shorten `duration`, or set `loop` or `hold`";
         AudioCutOff = "audio_cut_off", Warning,
-            cause: "A scene, or the output's last visual element, ends before a voice-over does. Audio counts as a voice-over if it has `speech`, or if others duck under it. In a scene, or while a visual element lasts until `\"end\"` or has `hold` without a `duration`, so does audio with neither a fade-out nor a low `volume`",
+            cause: "Audio that may be a voice is cut off, but it is not known to lose words. That is `speech`, audio that others duck under, and a clip with `fit_speed`. In a scene, or while a visual element lasts until `\"end\"` or has `hold` without a `duration`, it is also audio with neither a fade-out nor a low `volume`",
             remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`. To speed the voice up, set [`fit_speed`](elements/late-values.md#fitted-speed), or raise its `max`";
         AudioMuted = "audio_muted", Warning,
             cause: "Audio is muted where `speed` changes or is outside 0.25 to 4",
             remedy: "Set `muted`, or add the audio as an element of its own";
         CutsDiffer = "cuts_differ", Warning,
-            cause: "Clips that start together are [cut](elements/video.md#cuts) differently, or a caption file is over a cut clip",
-            remedy: "Set `follow`";
+            cause: "Clips that start together are [cut](elements/video.md#cuts) differently, or a caption file is over a cut clip that it does not follow",
+            remedy: "Set `follow`; for a caption file that is timed for the cut clip, to `\"\"`";
         NoSpeech = "no_speech", Warning,
             cause: "`remove_silence` found no speech in the clip, so nothing is removed",
             remedy: "Check `audio_track` and the trim, or use `remove`";

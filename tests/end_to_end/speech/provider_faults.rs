@@ -54,11 +54,11 @@ async fn a_hung_call_blocks_only_speech_and_counts_after_a_cancel() -> Result<()
         {"type": "audio", "time": 2, "speech": {"text": "After the end", "provider": NAME}},
     ]);
     let other = api
-        .submit(&json!({"output_format": "wav", "duration": 1, "elements": elements}))
+        .submit(&json!({"output_format": "wav", "duration": 1, "allow": ["speech_cut_off"], "elements": elements}))
         .await?;
     assert_eq!(
         warning_codes(&api.completed(&other, RENDER_LIMIT).await?),
-        ["element_after_end"]
+        ["element_after_end", "speech_cut_off"]
     );
 
     api.cancel(&id).await?;

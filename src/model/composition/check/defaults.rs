@@ -118,6 +118,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 .map(|_| RelativeDuration::End);
         }
     }
+    super::caption_cuts::follow(composition);
     of_boxes(composition);
 }
 

@@ -6,6 +6,7 @@
 mod aims;
 mod animation;
 mod animation_slips;
+mod caption_cuts;
 mod changing_text;
 mod companions;
 mod defaults;

@@ -27,7 +27,10 @@ pub(super) fn check(composition: &Composition, report: &mut Report<'_>) {
         words(element, path, report);
         preset(element, path, report);
         super::track_mattes::warn(element, report);
-        uncut_captions(composition, element, report);
+        super::caption_cuts::warn(composition, element, report);
+    }
+    if !composition.is_hosted() && composition.output_format.facts().sound.is_some() {
+        unheard_speech(composition, report);
     }
 }
 
@@ -80,45 +83,24 @@ fn words(element: &Element, path: &str, report: &mut Report<'_>) {
     }
 }
 
-/// A caption file over a clip whose cuts it does not follow.
-fn uncut_captions(composition: &Composition, captions: &Element, report: &mut Report<'_>) {
-    if captions.captions_url().is_none() || captions.followed().is_some() {
+/// Speech that starts after the stated end whatever the sources' lengths are. It is never synthesised.
+fn unheard_speech(composition: &Composition, report: &mut Report<'_>) {
+    let Some(end) = composition
+        .duration
+        .filter(|_| composition.window.is_none())
+    else {
         return;
-    }
-    let list = captions.common().parent;
-    let ends_before = |one: &Element, other: &Element| {
-        let [one, other] = [one.common(), other.common()];
-        one.parent == other.parent
-            && one.relative_time.is_none()
-            && one
-                .duration
-                .is_some_and(|duration| one.time + duration <= other.time)
     };
-    let clips = composition.elements.iter().filter(|clip| {
-        clip.is_visible()
-            && clip.clip().is_some()
-            && (list.is_none()
-                || composition
-                    .ancestors(clip)
-                    .any(|scene| Some(scene.index) == list))
-            && !ends_before(clip, captions)
-            && !ends_before(captions, clip)
-    });
-    // Silent footage under a voice-over is not what the captions transcribe.
-    let has_audio = clips.clone().any(|clip| clip.gain() > 0.0);
-    if let Some(clip) = clips
-        .into_iter()
-        .find(|clip| clip.has_cuts() && (clip.gain() > 0.0 || !has_audio))
-    {
-        let message = format!(
-            "{} has cuts, but the cues do not move with them; unless the file is timed for the cut clip, set follow to its id",
-            clip.path()
-        );
-        report.warning(
-            &member(captions.path(), "captions_url"),
-            WarningCode::CutsDiffer,
-            message,
-        );
+    let unheard = composition.unheard_speech();
+    for (element, utterance) in composition.utterances() {
+        let mut scenes = composition.ancestors(element).filter_map(Element::scene);
+        let is_audible = element.gain() > 0.0 && scenes.all(|scene| scene.volume > 0.0);
+        if is_audible && unheard.contains(&*utterance.url()) {
+            let message = format!(
+                "the speech starts after the composition's duration of {end}; remove or raise that, or use window to render a part"
+            );
+            report.warning(element.path(), WarningCode::SpeechCutOff, message);
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
     BackgroundStyle, CaptionsOutput, Counter, OverflowWrap, PageBreaks, StyledWord, TextDirection,
     TextFit, TextTransform,
 };
-use crate::composition::fields::adapters::{Anything, Array};
+use crate::composition::fields::adapters::{Anything, Array, Synonym};
 use crate::composition::fields::css::Viewport;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{List, Nested, Text};
@@ -69,8 +69,9 @@ object! {
         /// Parses Markdown and tags in `script`, and leaves out its labels and directions unless they are heard.
         markup: bool, or "false" = Bool;
         /// ID of a video or audio element. The times of `captions_url` or `word_animation.words` are then in its source
-        /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear.
-        follow: String, optional = CLIP_ID;
+        /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear. A caption file
+        /// defaults to the only clip with cuts, if `remove_silence` alone makes them; `""` follows none.
+        follow: String, optional = Synonym { kind: CLIP_ID, spelling: "", meaning: None };
         /// Font family name. An unknown family falls back to Inter, with a `font_substituted` warning.
         font_family: String, or "\"Inter\"" = NAME;
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.

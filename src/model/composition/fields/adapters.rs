@@ -68,6 +68,10 @@ pub(crate) struct Synonym<K> {
 }
 
 impl<K: Kind> Described for Synonym<K> {
+    fn referent(&self) -> Option<Referent> {
+        self.kind.referent()
+    }
+
     fn schema(&self, definitions: &mut Map<String, Value>) -> Value {
         let mut schema = self.kind.schema(definitions);
         match schema.get_mut("enum").and_then(Value::as_array_mut) {

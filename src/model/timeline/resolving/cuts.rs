@@ -266,7 +266,12 @@ impl Timeline {
             .iter()
             .filter(|range| range.start >= source_end)
             .count();
-        if late > 0 {
+        if late > 0 && late == ranges.len() && clip.keep.is_none() {
+            let message = format!(
+                "every range starts after the source ends at {source_end}, so nothing is removed; give the ranges in seconds of source time"
+            );
+            warn(field, WarningCode::CutsAfterEnd, message);
+        } else if late > 0 {
             warn(
                 field,
                 WarningCode::Clamped,

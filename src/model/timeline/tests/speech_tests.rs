@@ -402,3 +402,21 @@ fn detected_speech_without_words_is_reported_in_output_time() {
         );
     }
 }
+
+#[test]
+fn a_caption_file_over_removed_pauses_is_timed_as_with_follow() {
+    let talk = clip(&json!({"remove_silence": {}}));
+    let captions = json!({"type": "text", "captions_url": "http://host/a.vtt"});
+    let (stated, _) = resolved(&[
+        talk.clone(),
+        merged(captions.clone(), &json!({"follow": "a"})),
+    ]);
+    let (implied, _) = resolved(&[merged(talk.clone(), &json!({"id": null})), captions.clone()]);
+    assert_eq!(
+        (implied.frames, &implied.captions),
+        (stated.frames, &stated.captions)
+    );
+    let (refused, _) = resolved(&[talk, merged(captions, &json!({"follow": ""}))]);
+    assert_eq!(refused.frames, 240);
+    assert_ne!(refused.captions, stated.captions);
+}

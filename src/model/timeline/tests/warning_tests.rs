@@ -259,6 +259,105 @@ fn clips_and_captions_that_cuts_take_out_of_sync_are_reported() {
 }
 
 #[test]
+fn a_caption_file_follows_only_the_detected_cuts_of_one_clip() {
+    let captions = |fields| {
+        with(
+            json!({"type": "text", "id": "cues", "captions_url": "http://a/captions"}),
+            fields,
+        )
+    };
+    let detected = |fields| with(media("video", json!({"remove_silence": {}})), fields);
+    let cut = json!([{"start": 1, "end": 2}]);
+    let camera = media("video", json!({"muted": true, "follow": "mic"}));
+    let microphone = media("audio", json!({"id": "mic", "remove_silence": {}}));
+    let plain = || captions(json!({}));
+    for (dialect, elements, followed, warns) in [
+        (
+            None,
+            json!([plain(), detected(json!({}))]),
+            Some("elements[1]"),
+            false,
+        ),
+        (
+            None,
+            json!([plain(), camera, microphone]),
+            Some("mic"),
+            false,
+        ),
+        (
+            None,
+            json!([captions(json!({"follow": ""})), detected(json!({}))]),
+            None,
+            false,
+        ),
+        (
+            None,
+            json!([plain(), media("video", json!({"remove": cut}))]),
+            None,
+            true,
+        ),
+        (
+            None,
+            json!([plain(), detected(json!({"remove": cut}))]),
+            None,
+            true,
+        ),
+        (
+            None,
+            json!([plain(), detected(json!({})), microphone]),
+            None,
+            true,
+        ),
+        (
+            None,
+            json!([captions(json!({"in_point": 1})), detected(json!({}))]),
+            None,
+            true,
+        ),
+        (
+            None,
+            json!([
+                plain(),
+                detected(json!({"time": {"after": "cues", "offset": -9}}))
+            ]),
+            None,
+            true,
+        ),
+        (
+            Some("hosted"),
+            json!([plain(), detected(json!({}))]),
+            None,
+            true,
+        ),
+    ] {
+        let body = Json::new(json!({"dialect": dialect, "elements": elements}));
+        let (composition, warnings) = validate(&body, &Limits::default()).unwrap();
+        assert_eq!(composition.elements[0].followed(), followed, "{elements}");
+        assert_eq!(
+            warnings.iter().any(|one| one.code == "cuts_differ"),
+            warns,
+            "{elements}"
+        );
+    }
+}
+
+#[test]
+fn cuts_that_all_start_after_the_source_fail() {
+    for (field, starts, expected) in [
+        ("remove", [1000, 2000], "cuts_after_end [0].remove"),
+        ("remove", [1, 2000], "clamped [0].remove"),
+        ("keep", [1, 2000], "clamped [0].keep"),
+        ("remove", [1, 19], ""),
+    ] {
+        let ranges = starts.map(|start| json!({"start": start, "end": start + 5}));
+        check(
+            &json!({"elements": [media("video", json!({field: ranges}))]}),
+            expected,
+        );
+    }
+}
+
+#[test]
 fn keyframes_that_cannot_take_effect_are_reported() {
     let track = |times: &[f64]| {
         Value::from_iter(times.iter().map(|time| json!({"time": time, "value": 50})))
