@@ -470,6 +470,10 @@ pub(super) fn judge(
             message,
         ));
     }
+    // The node chooses a still image's frame only if the request names none.
+    if (at.is_some() || sheet.is_some()) && composition.may_choose_frame() {
+        composition.encoding.at = Some(MediaTime::ZERO);
+    }
     let at = match at {
         None => vec![composition.encoding.at.unwrap_or(MediaTime::ZERO)],
         Some(Value::Array(several)) if several.is_empty() || several.len() > MOST => {

@@ -58,6 +58,7 @@ pub(super) fn preview(
         .caches
         .decoders
         .retain(|digest| is_step && is_source(digest));
+    let may_choose_frame = order.composition.may_choose_frame();
     let mut probed = probe_all(
         tools,
         order.composition,
@@ -110,7 +111,11 @@ pub(super) fn preview(
     }
     faces::detect_in_stills(tools, &known, run)?;
     faces::reframe(&mut known, &tools.still_faces, run);
-    let numbers = frame_numbers(&known.timeline, &order.at, order.is_spread);
+    let numbers = if may_choose_frame {
+        vec![known.timeline.still_frame()]
+    } else {
+        frame_numbers(&known.timeline, &order.at, order.is_spread)
+    };
     let mut stepped = is_step
         .then(|| stepped_frame(tools, &known, numbers[0]))
         .flatten();

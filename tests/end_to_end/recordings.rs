@@ -121,11 +121,11 @@ async fn a_fitted_clip_may_lose_silence_but_warns_of_lost_speech() -> Result<()>
     ffmpeg(&arguments, &[], &bench.file("a.mp4"));
     for (kind, duration, speech_end, warning) in [
         ("audio", 2, 1.9, None),
-        ("audio", 1, 1.0, Some("audio_cut_off")),
+        ("audio", 1, 1.0, Some("speech_cut_off")),
         ("video", 2, 1.9 / 1.5, None),
         ("video", 1, 1.0, Some("audio_cut_off")),
     ] {
-        let request = json!({"width": 32, "height": 32, "elements": [
+        let request = json!({"width": 32, "height": 32, "allow": ["speech_cut_off"], "elements": [
             {"type": kind, "source_url": origin.url("a.mp4"), "duration": duration, "fit_speed": {"max": 1.5}}]});
         let made = bench.rendered(&server.api()?, &request).await?;
         assert_eq!(

@@ -174,13 +174,14 @@ async fn the_last_picture_holds_where_black_would_show() -> Result<()> {
     let photo = json!({"type": "image", "source_url": origin.url("white.png"), "duration": 2});
     let voice = json!({"type": "audio", "id": "voice", "source_url": sound});
     let music = json!({"type": "audio", "source_url": sound, "duck": {"under": ["voice"]}});
+    let trimmed = json!({"type": "audio", "source_url": sound, "out_point": 3});
     let video =
         |field: &str, value: u8| json!([{"type": "video", "source_url": clip, field: value}]);
     let scene = json!({"type": "scene", "duration": 3, "elements": video("time", 0)});
     for (elements, frames) in [
         (json!([photo, voice, music]), 50),
         (json!([photo, voice]), 20),
-        (video("duration", 3), 30),
+        (json!([video("duration", 3)[0], trimmed]), 30),
         (video("out_point", 4), 20),
         (json!([scene]), 30),
     ] {

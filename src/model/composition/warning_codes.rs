@@ -283,8 +283,8 @@ warning_codes! {
             cause: "The words of `word_animation` differ from `text` and are shown instead, or one of `words` is not in `text`",
             remedy: "Make them match";
         CounterUnfinished = "counter_unfinished", Warning,
-            cause: "The element or the output ends before the counter's `length`",
-            remedy: "Shorten or remove `length`";
+            cause: "The element or the output ends before a clock or a `stepped` counter does, or before a count starts",
+            remedy: "Lower `length` or `start_time`";
         ValueRounded = "value_rounded", Warning,
             cause: "A computed value of a counter, or that of a clock or a `stepped` counter, has decimals, but `decimals` is not set",
             remedy: "Set `decimals`";
@@ -340,7 +340,7 @@ warning_codes! {
 
     "Sources" {
         SourceShorterThanOutPoint = "source_shorter_than_out_point", Warning,
-            cause: "The source ends before `out_point` or `freeze_at`; the rest is transparent or silent",
+            cause: "The source of audio, or of a video with `\"hold\": false`, ends before `out_point` or `freeze_at`, or a video's ends before `in_point`; the rest is silent or transparent",
             remedy: "Lower `out_point`";
         FramesDropped = "frames_dropped", Warning,
             cause: "A video has a higher frame rate than `format_source` gives the output, and stutters",

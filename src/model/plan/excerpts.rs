@@ -6,6 +6,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed};
 use crate::faces::Section;
 use crate::output::Holds;
+use crate::timeline::auto_hold;
 
 /// Seconds around each part: for rounding, held frames, time-stretch windows and audio pre-roll.
 const MARGIN: f64 = 0.5;
@@ -33,7 +34,8 @@ pub fn render_excerpt(
     is_source: impl Fn(&str) -> bool,
 ) -> Option<Spans> {
     let is_still = composition.output_format.facts().holds == Holds::Still
-        && !composition.has_relative_times();
+        && !composition.has_relative_times()
+        && !composition.may_choose_frame();
     let at = composition.encoding.at.unwrap_or(MediaTime::ZERO);
     let at = composition.duration.map_or(at, |end| end.min(at));
     let only = is_still.then_some((at, at));
@@ -99,9 +101,15 @@ fn spans(
     let mut users = Vec::from_iter(elements().filter(|element| is_user(element)));
     if let Some((from, to)) = only.filter(|_| composition.window.is_some())
         && !elements().any(Element::has_hold)
+        && composition.voice_overs().is_empty()
     {
         let seconds = (from.as_f64() - handle, to.as_f64() + handle);
-        let is_near = |element: &&Element| may_play_in(element, seconds);
+        // What overlaps a clip that is held in the window may stay with it.
+        let held_since = auto_hold::possible(composition, |_| None)
+            .into_iter()
+            .filter(|hold| hold.start <= seconds.1 && seconds.0 <= hold.end)
+            .fold(f64::INFINITY, |since, hold| since.min(hold.start));
+        let is_near = |element: &&Element| may_play_in(element, seconds, held_since);
         // A source is probed even if the window shows nothing of it.
         if users.iter().any(is_near) {
             users.retain(is_near);
@@ -133,13 +141,14 @@ fn spans(
     (!spans.is_empty()).then_some(spans)
 }
 
-/// Whether an element may play between two seconds of a composition without holds and relative times.
-fn may_play_in(element: &Element, (from, to): (f64, f64)) -> bool {
+/// Whether an element may play between two seconds of a composition without `hold` and relative times, or ends
+/// after `held_since`.
+fn may_play_in(element: &Element, (from, to): (f64, f64), held_since: f64) -> bool {
     let common = element.common();
     let start = common.time.as_f64();
     let length = common.duration.map_or(f64::INFINITY, MediaTime::as_f64);
     let is_dependent = common.parent.is_some() || element.masked_element().is_some();
-    is_dependent || (start <= to && from <= start + length)
+    is_dependent || (start <= to && (from <= start + length || held_since < start + length))
 }
 
 /// `None`: the element is no clip.

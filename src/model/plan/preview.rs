@@ -5,6 +5,7 @@ use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Composition, Element, ElementKind, SourceNeed};
+use crate::timeline::auto_hold;
 use crate::timeline::may_depend_on;
 pub use crate::timeline::placeholder::Placeholder;
 use crate::timeline::placeholder::{is_used_by, requested_seconds};
@@ -21,6 +22,8 @@ pub fn placeholders(
         || !composition.elements.iter().all(is_independent)
         || !composition.groups.is_empty()
         || composition.elements.iter().any(Element::has_backdrop)
+        || !composition.voice_overs().is_empty()
+        || composition.may_choose_frame()
     {
         // Any source may decide the time, position or stacking order of another element.
         return Vec::new();
@@ -49,6 +52,21 @@ pub fn placeholders(
         .map(|transition| transition.duration.as_f64());
     let margin = transitions.fold(0.0, f64::max) / 2.0
         + MediaTime::of_frame(FrameIndex(2), composition.frame_rate).as_f64();
+    // The seconds of the elements that a frame may show held, or that decide how long a hold lasts.
+    let mut held = Vec::new();
+    for hold in auto_hold::possible(composition, &length) {
+        for time in times.iter().map(|time| time.as_f64()) {
+            if hold.start - margin <= time && time.min(earliest_end) <= hold.end + margin {
+                held.push((hold.start, if hold.has_motions { hold.end } else { time }));
+            }
+        }
+    }
+    let may_be_held = |element: &Element| {
+        let (start, end) = (element.common().time.as_f64(), ends(element).1);
+        held.iter().any(|(from, to)| {
+            (element.visual().is_some() || to.is_infinite()) && start <= *to && *from < end
+        })
+    };
     // A time past the end shows the last frame.
     let may_be_shown = |element: &Element| {
         // A mask shows only with its element, and may hold with that.
@@ -59,10 +77,11 @@ pub fn placeholders(
             element.common().time.as_f64() - margin,
             ends(element).1 + margin,
         );
-        element.visual().is_some()
-            && times
-                .iter()
-                .any(|time| start <= time.as_f64() && time.as_f64().min(earliest_end) <= end)
+        may_be_held(element)
+            || element.visual().is_some()
+                && times
+                    .iter()
+                    .any(|time| start <= time.as_f64() && time.as_f64().min(earliest_end) <= end)
     };
     let uses = composition.source_urls().into_iter().enumerate();
     uses.filter_map(|(index, used)| {
@@ -99,6 +118,8 @@ fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
         None => trimmed,
     };
     match clip.out_point.map(|out_point| trimmed(out_point.as_f64())) {
+        // A video ends with its source if that is shorter.
+        Some(end) if element.visual().is_some() => (start, held(end)),
         Some(end) => (end, held(end)),
         None => (start, length.map_or(end, |length| held(trimmed(length)))),
     }

@@ -19,6 +19,7 @@ mod transcript;
 mod unheard;
 mod voice_coverage;
 mod voice_misreading;
+mod voice_overs;
 
 use std::collections::BTreeMap;
 
@@ -32,6 +33,7 @@ pub use transcript::{TimedWord, Transcript};
 pub(crate) use transcript::{ends_clause, is_list_number, srt};
 pub use voice_coverage::{Coverage, Omission};
 pub use voice_misreading::Misreading;
+pub(crate) use voice_overs::negligible_tail;
 
 /// A start and an end.
 pub type Span = (i64, i64);

@@ -51,6 +51,9 @@ fn latest_end(composition: &Composition) -> Option<MediaTime> {
 
 /// The end of an output without `duration`, if all elements that decide it have absolute times.
 fn derived_end(composition: &Composition) -> Option<MediaTime> {
+    if !composition.voice_overs().is_empty() {
+        return None;
+    }
     let mut end = None;
     for element in composition
         .timed_children(None)
@@ -191,7 +194,11 @@ mod tests {
             ),
             (json!({"duration": 5.1, "elements": [early, late]}), ""),
             (json!({"elements": [early, late]}), ""),
-            (json!({"elements": [title(json!(4)), late]}), "b"),
+            (json!({"elements": [title(json!(4)), late]}), ""),
+            (
+                json!({"output_format": "gif", "elements": [title(json!(4)), late]}),
+                "b",
+            ),
             (
                 json!({"duration": {"until": "b"}, "elements": [title(json!(4)), late]}),
                 "",

@@ -22,6 +22,7 @@ pub(crate) use correcting::may_depend_on;
 pub use correcting::{Checked, Resolver};
 pub use evaluating::boxes::{ElementBox, ElementSpan, FrameLayout};
 pub use evaluating::transitions::Passage;
+pub(crate) use resolving::auto_hold;
 pub use resolving::cuts::Removed;
 pub use resolving::fake_measure::FakeMeasure;
 pub use resolving::groups::Groups;

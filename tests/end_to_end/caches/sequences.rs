@@ -57,6 +57,8 @@ fn sequence(seed: u64, url: impl Fn(usize) -> String) -> (Value, BTreeSet<usize>
             .map(|range| json!({"start": seconds(range.start), "end": seconds(range.end)}));
         let mut element = json!({"type": "video", "source_url": url(row), field: Value::from_iter(ranges),
             "in_point": seconds(rng.random_range(0..7)), "out_point": seconds(rng.random_range(9..=CELLS))});
+        // The others leave gaps, which must be reported.
+        element["hold"] = json!((row != 1).then_some(false));
         element["speed"] = json!([0.5, 1.0, 1.0, 1.25, 2.0].choose(rng));
         if rng.random_bool(0.25) {
             element["loop"] = true.into();

@@ -40,7 +40,7 @@ object! {
         /// Canvas height in pixels, 16 to 8192. Set together with `width` or `format_source`.
         height: u32, or "720" = Integer { min: 16, max: 8192 };
         /// Output duration in seconds. Defaults to the end of the last visible element, or 10 if there is none. Audio
-        /// without an `out_point` does not extend the output beyond the visual elements.
+        /// without an `out_point` extends the output beyond the visual elements only if it is a voice-over.
         duration: MediaTime, optional = SecondsOr(Seconds::LENGTH, Nested::<RelativeEnd>::NEW);
         /// Frame rate in frames per second, 1 to 240 (GIF: at most 50), as a number or a fraction. NTSC rates are
         /// exact: 29.97 means `"30000/1001"`.
@@ -127,7 +127,8 @@ object! {
         keyframe_interval: u32, optional = Integer { min: 1, max: 10_000 };
         /// x264 and x265 speed preset, mapped to the speed settings of other encoders. Slower presets compress better.
         speed: Speed, or "\"veryfast\"" = Choice::<Speed>::NEW;
-        /// Time of the frame to export, in seconds; `png` and `jpg` only. Defaults to the first frame.
+        /// Time of the frame to export, in seconds; `png` and `jpg` only. Defaults to the first frame or, if that shows
+        /// no element, to the first in which the entrances have ended.
         at: MediaTime, optional = Seconds::MOMENT;
         /// Integrated loudness of the mix in LUFS (EBU R 128), −36 to −9. The true peak is limited to −1 dBTP.
         loudness: f64, optional = Number { min: -36.0, max: -9.0, above: false };

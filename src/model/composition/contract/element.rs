@@ -40,7 +40,7 @@ object! {
         /// `blur` fills the rest of the box with a blurred copy, and implies `fit: "contain"`.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
         /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
-        /// with `loop`.
+        /// with `loop`. A full-frame clip holds by itself where black would follow it, unless this is stated as `false`.
         hold: bool, or "false" = Bool;
     } derived {
         /// Whether its type is `media`.
@@ -322,6 +322,11 @@ impl Element {
 
     pub(crate) fn has_hold(&self) -> bool {
         matches!(&self.kind, ElementKind::Video(video) if video.hold)
+    }
+
+    /// Whether it is a video that states `"hold": false`.
+    pub(crate) fn refuses_hold(&self) -> bool {
+        matches!(&self.kind, ElementKind::Video(video) if !video.hold && video.common.stated.has("hold"))
     }
 
     /// Whether it holds its last frame until its scene or the output ends, and that is not resolved yet.

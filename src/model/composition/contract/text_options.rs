@@ -112,7 +112,8 @@ object! {
         easing: Curve, or "\"linear\"" = Curves;
         /// Start of the count, in seconds from the element's start.
         start_time: MediaTime, or "0" = Seconds::MOMENT;
-        /// Duration of the count in seconds. By default it ends on the element's last frame in the output.
+        /// Duration of the count in seconds. By default it ends on the element's last frame in the output, and only a clock or a
+        /// `stepped` count can outlast that.
         length: MediaTime, optional = Seconds::LENGTH;
         /// Text between groups of three digits, such as `","` or a space.
         thousands_separator: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };

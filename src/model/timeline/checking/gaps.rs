@@ -27,22 +27,29 @@ enum Role {
     Container,
 }
 
-struct Coverage<'a> {
+/// Which elements fill which frames.
+pub(crate) struct Coverage<'a> {
     timeline: &'a Timeline,
     /// By element index.
     roles: Vec<Role>,
     frames: Vec<Range<u64>>,
 }
 
+impl Composition {
+    /// Whether a frame that nothing fills is black, and the request does not say so.
+    pub(crate) fn has_default_background(&self) -> bool {
+        self.background_color.is_none()
+            && self.background_gradient.is_none()
+            && self.background_image_url.is_none()
+            && !self.alpha
+    }
+}
+
 impl Timeline {
     /// `known` is by element index.
     pub(crate) fn gap_warnings(&self, known: &[Known]) -> Vec<Warning> {
         let composition = &self.composition;
-        let has_background = composition.background_color.is_some()
-            || composition.background_gradient.is_some()
-            || composition.background_image_url.is_some();
-        if has_background
-            || composition.alpha
+        if !composition.has_default_background()
             || composition.output_format.facts().holds == Holds::Still
         {
             return Vec::new();
@@ -74,6 +81,31 @@ fn is_narration(composition: &Composition, element: &Element) -> bool {
 }
 
 impl<'a> Coverage<'a> {
+    /// With what the probed sources tell about their alpha.
+    pub(crate) fn of_sources(timeline: &'a Timeline) -> Self {
+        let known = |element: &Element| Known {
+            time: true,
+            bounds: true,
+            opaque: timeline
+                .source_of(element.index)
+                .is_some_and(|(_, info)| info.is_opaque()),
+        };
+        let elements = timeline.composition.elements.iter();
+        Self::new(timeline, &Vec::from_iter(elements.map(known)))
+    }
+
+    /// The elements that fill the frame, with their frames.
+    pub(crate) fn shots(&self) -> impl Iterator<Item = (&'a Element, &Range<u64>)> {
+        let composition = &self.timeline.composition;
+        let elements = composition.elements.iter().zip(&self.frames);
+        elements.filter(move |(element, _)| {
+            matches!(self.roles[element.index], Role::Shot | Role::Card)
+                && composition
+                    .ancestors(element)
+                    .all(|scene| self.roles[scene.index] == Role::Container)
+        })
+    }
+
     fn new(timeline: &'a Timeline, known: &[Known]) -> Self {
         let elements = &timeline.composition.elements;
         let frames = elements.iter().map(|element| {
@@ -177,7 +209,7 @@ impl<'a> Coverage<'a> {
     }
 
     /// The runs of frames that nothing fills, each with the shot before it.
-    fn gaps(&self) -> Vec<(usize, Range<u64>)> {
+    pub(crate) fn gaps(&self) -> Vec<(usize, Range<u64>)> {
         let end = self.timeline.last + 1;
         let passages = self
             .timeline
@@ -204,6 +236,21 @@ impl<'a> Coverage<'a> {
         gaps
     }
 
+    /// The first frame of the gap's own content, such as an end card. It may be up to a second before the gap.
+    pub(crate) fn first_title(&self, shot: usize, gap: &Range<u64>) -> Option<u64> {
+        let timeline = self.timeline;
+        let second = timeline.frame_from(MediaTime::new(1, 1));
+        let elements = timeline.composition.elements.iter();
+        let titles = elements.zip(&self.frames).filter(|(element, frames)| {
+            self.roles[element.index] == Role::Overlay
+                && timeline.captions_of(element.index).is_empty()
+                && frames.start > self.frames[shot].start
+                && frames.start + second >= gap.start
+                && gap.contains(&frames.start.midpoint(frames.end))
+        });
+        titles.map(|(_, frames)| frames.start).min()
+    }
+
     /// `None`: the gap has content of its own, such as a title card, or its cause has a warning already.
     fn warning(&self, shot: usize, mut gap: Range<u64>) -> Option<Warning> {
         let timeline = self.timeline;
@@ -215,17 +262,7 @@ impl<'a> Coverage<'a> {
             return None;
         }
         let second = timeline.frame_from(MediaTime::new(1, 1));
-        let titles = elements
-            .iter()
-            .zip(&self.frames)
-            .filter(|(element, frames)| {
-                self.roles[element.index] == Role::Overlay
-                    && timeline.captions_of(element.index).is_empty()
-                    && frames.start > self.frames[shot].start
-                    && frames.start + second >= gap.start
-                    && gap.contains(&frames.start.midpoint(frames.end))
-            });
-        if let Some(start) = titles.map(|(_, frames)| frames.start).min() {
+        if let Some(start) = self.first_title(shot, &gap) {
             gap.end = Some(start).filter(|start| *start > gap.start + second)?;
         }
         let message = "the default background shows, because no footage or scene fills the frame after this element; \

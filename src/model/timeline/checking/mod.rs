@@ -4,6 +4,7 @@ pub(super) mod backdrops;
 pub(super) mod contrast;
 mod covering;
 pub(super) mod cropping;
+pub(super) mod cut_speech;
 mod failures;
 pub(super) mod footprint;
 pub(super) mod gaps;

@@ -140,7 +140,8 @@ impl Timeline {
         let requested = self
             .cut_end(element)
             .map_or(start + duration, |output| output.min(start + duration));
-        ((requested - end).as_f64() > DURATION_TOLERANCE).then(|| {
+        let is_held = self.auto_holds.contains_key(&element.index);
+        (!is_held && (requested - end).as_f64() > DURATION_TOLERANCE).then(|| {
             let or_hold = element.visual().map_or("", |_| " or hold to keep its last frame");
             let message = format!(
                 "duration is {duration}, but the clip ends after {}; shorten duration, or set loop to repeat the clip{or_hold}",

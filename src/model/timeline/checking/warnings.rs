@@ -191,9 +191,13 @@ impl<'a> Used<'a> {
             ElementKind::Video(video) => video.freeze_at,
             _ => None,
         };
-        let wanted = frozen.or(self.clip.out_point).unwrap_or(source_end);
+        let out_point = self.timeline.effective_out_point(self.element, self.clip);
+        let wanted = frozen.or(out_point).unwrap_or(source_end);
         let loops_earlier = self.clip.repeats && table.is_some() && self.from < end;
-        let is_held = self.element.has_hold() && frozen.is_none();
+        let is_held = match frozen {
+            Some(_) => self.timeline.ends_with_source(self.element),
+            None => self.element.has_hold(),
+        };
         if nanos(wanted).saturating_sub(end) > hold && !loops_earlier && !is_held {
             let gap = if table.is_some() {
                 "transparent"

@@ -7,8 +7,8 @@ use shaders::catalogue::{Backdrop, Blend};
 
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{
-    Counter, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive, Rgba, Shape,
-    TrimKeyframe, Warning, WarningCode, Waveform,
+    Counter, CounterFormat, Element, ElementKind, Fill, KeyTime, Keyframe, PathData, Primitive,
+    Rgba, Shape, TrimKeyframe, Warning, WarningCode, Waveform,
 };
 use crate::scene::{Decoration, Graphic, Layer, Stroke, TextOverrides, Wave};
 use crate::timeline::Timeline;
@@ -84,22 +84,25 @@ impl Timeline {
         playing().unwrap_or(silent)
     }
 
-    /// The start and the end of a count, and the last frame that shows it. A count that ends with its element ends on
-    /// that frame.
+    /// The start and the end of a count, and the last frame that shows it. A count that ends with its element, or
+    /// outlasts it, ends on that frame. A clock and a stepped count keep their pace instead.
     fn count_span(
         &self,
         element: &Element,
         counter: &Counter,
     ) -> Option<(MediaTime, MediaTime, MediaTime)> {
         let rate = self.composition.frame_rate;
-        let (begin, end) = self.span(element)?;
+        let (begin, end) = self.own_span(element)?;
         let output_last = MediaTime::of_frame(FrameIndex(self.last_frame(element)), rate);
         let last = self.nearest_moment(element, end)?.min(output_last);
         let start = begin + counter.start_time;
         let available = end.min(output_last + MediaTime::of_frame(FrameIndex(2), rate))
             + MediaTime::rounding(rate);
+        let keeps_pace = counter.stepped
+            || counter.format != CounterFormat::Number
+            || self.composition.is_hosted();
         let stop = match counter.length.map(|length| start + length) {
-            Some(stop) if stop > available => stop,
+            Some(stop) if keeps_pace && stop > available => stop,
             Some(stop) => stop.min(last),
             None => last,
         };

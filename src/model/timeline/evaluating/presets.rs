@@ -124,17 +124,40 @@ impl Coming<'_> {
         }
     }
 
+    /// Seconds that an entrance takes on its own. `None`: the preset is no entrance.
+    fn length(&self) -> Option<f64> {
+        let natural = match self.preset.rhythm {
+            Rhythm::Typed(speed) => float(self.places().all) / speed,
+            Rhythm::Entrance {
+                longest: (base, each),
+                ..
+            } => base + each * float(self.count),
+            Rhythm::Words(most) => most,
+            Rhythm::Still | Rhythm::Light(_) | Rhythm::Round(_) => return None,
+        };
+        Some(natural.min(LONGEST * (self.span.1 - self.span.0).as_f64()))
+    }
+
+    /// When the text has entered. `None`: the preset is no entrance, or a motion reverses or repeats it.
+    pub(crate) fn end(&self) -> Option<MediaTime> {
+        let ((from, to), length) = (self.span, MediaTime::from_f64(self.length()?));
+        let Some(motion) = self.motion else {
+            return Some(from + length);
+        };
+        let begin = motion.time.unwrap_or(from) + motion.delay;
+        (!motion.reversed && !motion.repeats)
+            .then(|| begin + motion.length(to - from).unwrap_or(length))
+    }
+
     /// Where each character is at `at`. Empty: all are at rest.
     pub(crate) fn units(&self, at: MediaTime) -> Vec<UnitPose> {
-        let (from, to) = self.span;
-        let longest = LONGEST * (to - from).as_f64();
+        let length = self.length().unwrap_or_default();
         let count = float(self.count);
         match self.preset.rhythm {
             Rhythm::Still | Rhythm::Light(_) => Vec::new(),
-            Rhythm::Typed(speed) => {
+            Rhythm::Typed(_) => {
                 let places = self.places();
                 let all = float(places.all);
-                let length = longest.min(all / speed);
                 let gone = self.elapsed(at, length);
                 if gone >= length {
                     return Vec::new();
@@ -150,18 +173,13 @@ impl Coming<'_> {
                 };
                 typed.map(pose).collect()
             }
-            Rhythm::Entrance {
-                longest: (base, each),
-                stagger,
-            } => {
-                let length = longest.min(base + each * count);
+            Rhythm::Entrance { stagger, .. } => {
                 let own = length / (1.0 + stagger * (count - 1.0).max(0.0));
                 let begin = |number: usize| float(number) * stagger * own;
                 self.entering(self.elapsed(at, length), length, own, begin)
             }
-            Rhythm::Words(most) => {
+            Rhythm::Words(_) => {
                 let places = self.places();
-                let length = longest.min(most);
                 let last = places.words.last().copied().unwrap_or(0);
                 let own = length / (1.0 + 0.2 * float(last));
                 let word = |number: usize| places.words.get(number).copied().unwrap_or(last);

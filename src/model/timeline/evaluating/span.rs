@@ -74,6 +74,15 @@ impl Timeline {
     /// When the element is there: from its `time` to its end, which may lie after the
     /// output's. Nothing when its source is not known.
     pub fn span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
+        let (start, end) = self.own_span(element)?;
+        // A scene's end also cuts its elements off, so its hold is among `holds`.
+        let held = self.auto_holds.get(&element.index);
+        let held = held.filter(|_| element.scene().is_none());
+        Some((start, held.copied().unwrap_or(end)))
+    }
+
+    /// The span without an automatic hold.
+    pub(crate) fn own_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
         let common = element.common();
         let length = match element.clip() {
             Some(_) if element.has_hold() && common.duration.is_some() => common.duration?,
@@ -87,7 +96,7 @@ impl Timeline {
 
     /// The part of the span in which the source advances: all but the hold at its end.
     pub(crate) fn played_length(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
-        let (start, end) = self.span(element)?;
+        let (start, end) = self.own_span(element)?;
         if is_endless(element, clip) {
             return Some(end - start);
         }
@@ -133,6 +142,9 @@ impl Timeline {
         let tail = (MediaTime::from_nanos(audio_end) - video_end).max(MediaTime::ZERO);
         let held = |time: MediaTime| time.min(video_end.max(time - tail));
         if let Some(moment) = video.freeze_at.map(held) {
+            if moment >= video_end && self.ends_with_source(element) {
+                return frames.nearest(moment);
+            }
             return frames.at(moment, (moment, moment));
         }
         let frames = &*frames.without_jitter(self.composition.frame_rate);
@@ -162,6 +174,29 @@ impl Timeline {
         frames.at(moment, (in_point, held(out_point)))
     }
 
+    /// Whether a video's `out_point` or `freeze_at` past the end of its source stands for that end.
+    pub(crate) fn ends_with_source(&self, element: &Element) -> bool {
+        matches!(element.kind, ElementKind::Video(_))
+            && !self.composition.is_hosted()
+            && !element.refuses_hold()
+    }
+
+    /// The clip's `out_point`, unless its source ends so much earlier that the clip ends with that instead.
+    pub(crate) fn effective_out_point(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
+        let out_point = clip.out_point?;
+        let is_past_end = || {
+            let (_, info) = self.source_of(element.index)?;
+            let frames = &info.video.as_ref()?.frames;
+            let audio = info.sound(clip.audio_track.as_ref());
+            let end = frames.end().max(audio.map_or(0, |audio| audio.end));
+            let is_past = out_point.floor_nanos() > i128::from(end) + i128::from(frames.hold());
+            Some(is_past && clip.in_point < source_end(element, self)?)
+        };
+        let is_dropped =
+            is_past_end() == Some(true) && !element.has_hold() && self.ends_with_source(element);
+        (!is_dropped).then_some(out_point)
+    }
+
     /// Where in its source an element's media ends; with cuts, in cut time.
     pub(crate) fn out_point(&self, element: &Element, clip: &Clip) -> Option<MediaTime> {
         if let Some(cuts) = self.cuts.get(&element.index) {
@@ -169,7 +204,7 @@ impl Timeline {
         }
         let end = || source_end(element, self);
         if !clip.repeats || element.visual().is_none() {
-            return clip.out_point.or_else(end);
+            return self.effective_out_point(element, clip).or_else(end);
         }
         // A loop has no use for the empty frames after the video track.
         let end = end().filter(|end| clip.in_point < *end || clip.out_point.is_none());

@@ -373,9 +373,18 @@ pub(crate) fn with_covers(
 
 /// The shapes, images and filters above `clip` in the lists around its plain scenes, from the bottom up.
 pub(crate) fn outer<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
+    let scenes = timeline.composition.ancestors(clip);
+    around(timeline, scenes.take_while(|one| is_open(one)))
+}
+
+/// Those above each of `scenes` in its list.
+pub(crate) fn around<'a>(
+    timeline: &'a Timeline,
+    scenes: impl Iterator<Item = &'a Element>,
+) -> Vec<&'a Element> {
     let composition = &timeline.composition;
     let mut covers = Vec::new();
-    for scene in composition.ancestors(clip).take_while(|one| is_open(one)) {
+    for scene in scenes {
         let mut above = Vec::from_iter(composition.children(scene.common().parent));
         above.retain(|other| {
             other.is_visible()

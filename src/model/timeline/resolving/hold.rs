@@ -1,4 +1,4 @@
-//! Videos with `hold`: how long they last, and what stays with their last frame.
+//! Held elements: how long a video with `hold` lasts, and what stays with a held frame.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
@@ -39,21 +39,25 @@ pub(crate) fn open_durations(
         .collect()
 }
 
-/// The time of the first output frame in which a clip with `hold` has run out of frames, if it lasts that long.
+/// The time of the first output frame in which an element is held, if it lasts that long.
 pub(crate) fn start(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
-    let clip = match &element.kind {
-        ElementKind::Video(video) if video.hold && video.freeze_at.is_none() => &video.clip,
+    let played_end = match &element.kind {
+        ElementKind::Video(video) if video.hold && video.freeze_at.is_none() => {
+            let clip = &video.clip;
+            // The audio track or `out_point` may end later than the video track.
+            let track = timeline.source_of(element.index)?.1.video.as_ref()?;
+            let track_end = timeline.cut(element, MediaTime::from_nanos(track.frames.end()));
+            let trimmed = timeline.out_point(element, clip)?.min(track_end)
+                - timeline.in_point(element, clip);
+            let played = timeline.elapsed(element, clip, trimmed.max(MediaTime::ZERO));
+            (video.common.time + played).min(timeline.own_span(element)?.1)
+        }
+        _ if timeline.auto_holds.contains_key(&element.index) => timeline.own_span(element)?.1,
         _ => return None,
     };
-    // The audio track or `out_point` may end later than the video track.
-    let track = timeline.source_of(element.index)?.1.video.as_ref()?;
-    let track_end = timeline.cut(element, MediaTime::from_nanos(track.frames.end()));
-    let trimmed =
-        timeline.out_point(element, clip)?.min(track_end) - timeline.in_point(element, clip);
-    let played = timeline.elapsed(element, clip, trimmed.max(MediaTime::ZERO));
     let (start, end) = timeline.span(element)?;
     let frame = timeline
-        .frame_from(start + played)
+        .frame_from(played_end)
         .max(timeline.frame_from(start) + 1);
     (frame < timeline.frame_from(end)).then(|| timeline.time_of(frame))
 }
@@ -69,27 +73,37 @@ pub(crate) fn covers(timeline: &Timeline) -> BTreeMap<usize, MediaTime> {
         let Some((_, end)) = timeline.held_span(clip) else {
             continue;
         };
-        let last = held - timeline.time_of(1);
-        let mut pending = covers_of(timeline, clip, last);
-        if pending.is_empty() {
-            continue;
-        }
-        let later = later_overlays(timeline, clip, last, end);
-        let mut seen = BTreeSet::new();
-        while let Some(cover) = pending.pop() {
-            if seen.insert(cover.element.index) {
-                let next = later.iter().find(|next| next.replaces(&cover));
-                let until = next.map_or(end, |next| next.start);
-                extend(timeline, cover.element, until, &mut ends);
-                pending.extend(next);
-            }
-        }
+        extend_covers(timeline, clip, held - timeline.time_of(1), end, &mut ends);
     }
     ends
 }
 
+/// Lets the elements over the frame of `clip` at `last` stay until `end`, or until others replace them.
+pub(crate) fn extend_covers(
+    timeline: &Timeline,
+    clip: &Element,
+    last: MediaTime,
+    end: MediaTime,
+    ends: &mut BTreeMap<usize, MediaTime>,
+) {
+    let mut pending = covers_of(timeline, clip, last);
+    if pending.is_empty() {
+        return;
+    }
+    let later = later_overlays(timeline, clip, last, end);
+    let mut seen = BTreeSet::new();
+    while let Some(cover) = pending.pop() {
+        if seen.insert(cover.element.index) {
+            let next = later.iter().find(|next| next.replaces(&cover));
+            let until = next.map_or(end, |next| next.start);
+            extend(timeline, cover.element, until, ends);
+            pending.extend(next);
+        }
+    }
+}
+
 /// Lets an element stay until `end`, with all that its last frame shows.
-fn extend(
+pub(crate) fn extend(
     timeline: &Timeline,
     element: &Element,
     end: MediaTime,
@@ -113,7 +127,7 @@ fn extend(
 }
 
 /// Captions belong to the speech, not to the frame.
-fn is_captions(element: &Element) -> bool {
+pub(crate) fn is_captions(element: &Element) -> bool {
     matches!(&element.kind, ElementKind::Text(text) if text.style.has_pages())
 }
 
@@ -164,7 +178,7 @@ impl<'a> Overlay<'a> {
 }
 
 /// The siblings that are drawn above `clip` and the covers outside its scene, from the bottom up, without captions.
-fn above<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
+pub(crate) fn above<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
     let siblings = timeline.composition.children(clip.common().parent);
     let mut above: Vec<_> = siblings
         .filter(|other| !other.is_mask() && !is_captions(other))
@@ -210,15 +224,27 @@ fn later_overlays<'a>(
     later
 }
 
-/// The time at which a video is sampled. One that stays with a held frame freezes, or it would show what was trimmed off.
+/// The time at which a video is sampled. One that is held, or stays with a held frame, freezes, or it would show what was trimmed off.
 pub(crate) fn frozen_time(timeline: &Timeline, video: &Element, at: MediaTime) -> MediaTime {
+    let has_long_holds = || {
+        !timeline.auto_holds.is_empty()
+            || timeline.composition.elements.iter().any(Element::has_hold)
+    };
+    let own_last = timeline
+        .auto_holds
+        .get(&video.index)
+        .and_then(|_| timeline.own_span(video))
+        .map(|(start, end)| {
+            start.max(timeline.time_of(timeline.frame_from(end).saturating_sub(1)))
+        });
     timeline
         .lineage(video)
         .filter(|part| timeline.holds.contains_key(&part.index))
         .filter_map(|part| timeline.nearest_moment(part, at))
+        .chain(own_last)
         .min()
         // The brief holds that only fill a scene play on.
-        .filter(|last| *last < at && timeline.composition.elements.iter().any(Element::has_hold))
+        .filter(|last| *last < at && has_long_holds())
         .unwrap_or(at)
 }
 

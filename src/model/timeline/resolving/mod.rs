@@ -1,5 +1,6 @@
 //! Turns a valid composition and its probed sources into a timeline, whose times and lengths are all numbers.
 
+pub(crate) mod auto_hold;
 pub(super) mod covers;
 pub(super) mod cuts;
 pub(super) mod fake_measure;
@@ -18,6 +19,7 @@ pub(super) mod relative;
 pub(super) mod resolve;
 pub(super) mod sequence;
 pub(super) mod shots;
+pub(super) mod still;
 pub(super) mod text_fit;
 pub(super) mod thumbnail;
 pub(super) mod window;

@@ -36,7 +36,9 @@ fn planned_duration(composition: Composition, length_of: LengthOf<'_>) -> Option
         if let Some(clip) = element.clip() {
             let source = element.kind.source();
             let out_point = match source.and_then(|(url, kind)| length_of(url, kind)) {
-                Some(seconds) => probed_out_point(&timeline, clip, MediaTime::from_f64(seconds)),
+                Some(seconds) => {
+                    probed_out_point(&timeline, element, clip, MediaTime::from_f64(seconds))
+                }
                 None => assumed_out_point(element, clip),
             };
             let trim = (clip.in_point, out_point);
@@ -61,11 +63,21 @@ fn planned_duration(composition: Composition, length_of: LengthOf<'_>) -> Option
 }
 
 /// The out point in cut time of a clip whose source ends at `end`. A clip whose cuts depend on speech or on another clip is empty.
-fn probed_out_point(timeline: &Timeline, clip: &Clip, end: MediaTime) -> MediaTime {
+fn probed_out_point(
+    timeline: &Timeline,
+    element: &Element,
+    clip: &Clip,
+    end: MediaTime,
+) -> MediaTime {
     if clip.remove_silence.is_some() || clip.follow.is_some() {
         return clip.in_point;
     }
-    let out_point = clip.out_point.unwrap_or(end);
+    let is_limited =
+        timeline.ends_with_source(element) && !element.has_hold() && clip.in_point < end;
+    let out_point = clip
+        .out_point
+        .filter(|out_point| !is_limited || *out_point < end);
+    let out_point = out_point.unwrap_or(end);
     if clip.cut_field().is_none() {
         return out_point.max(clip.in_point);
     }
@@ -166,6 +178,8 @@ mod tests {
             media("video", json!({})),
             media("video", json!({"in_point": 5, "speed": 0.5})),
             media("video", json!({"out_point": 4})),
+            media("video", json!({"out_point": 40})),
+            media("video", json!({"out_point": 40, "hold": false})),
             media("video", json!({"duration": 50})),
             media("video", json!({"duration": 50, "loop": true})),
             media("video", json!({"hold": true})),

@@ -14,7 +14,38 @@ use crate::timeline::{ResolveError, Timeline};
 /// As for times in a request. It keeps chains of factors from overflowing.
 const MAX_SECONDS: i128 = 1_000_000;
 
+/// How the request gives its lengths, which resolving replaces by seconds.
+pub(crate) struct RequestedLengths {
+    /// Whether the composition has a `duration`.
+    pub(crate) has_output_end: bool,
+    /// By element index.
+    relative: Vec<Option<RelativeDuration>>,
+}
+
+impl RequestedLengths {
+    pub(crate) fn is_relative(&self, element: &Element) -> bool {
+        self.relative[element.index].is_some()
+    }
+
+    /// Whether the element lasts until `"end"`.
+    pub(crate) fn is_open(&self, element: &Element) -> bool {
+        self.relative[element.index] == Some(RelativeDuration::End)
+    }
+}
+
 impl Timeline {
+    /// Must precede [`Self::resolve_relative_times`].
+    pub(crate) fn requested_lengths(&self) -> RequestedLengths {
+        let composition = &self.composition;
+        let elements = composition.elements.iter();
+        RequestedLengths {
+            has_output_end: composition.duration.is_some() || composition.relative_end.is_some(),
+            relative: elements
+                .map(|one| one.common().relative_duration.clone())
+                .collect(),
+        }
+    }
+
     /// Whether this timeline is one of `request`: only what probing and text layout decide may differ.
     pub fn is_of(&self, request: Composition) -> bool {
         let (mut expected, actual) = (request.snapped(), &self.composition);
@@ -39,7 +70,7 @@ impl Timeline {
             if common.relative_duration.take().is_some() || is_open && common.duration.is_none() {
                 common.duration = resolved.common().duration;
             }
-            if let Some((start, end)) = self.span(resolved) {
+            if let Some((start, end)) = self.own_span(resolved) {
                 keyframes::resolve_percentages(element, end - start);
             }
             if let (ElementKind::Text(text), ElementKind::Text(fitted)) =

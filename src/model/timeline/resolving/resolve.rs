@@ -7,15 +7,16 @@ use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
 use super::cuts::Cuts;
-use super::{covers, hidden_filters, hold};
+use super::{auto_hold, covers, hidden_filters, hold};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, Element, ElementKind, Limits, SourceKind, SourceUse, TextStyle, TrackChoice,
-    Warning, WarningCode,
+    Composition, Element, ElementKind, Limits, RelativeDuration, SourceKind, SourceUse, TextStyle,
+    TrackChoice, Warning,
 };
 use crate::output::Holds;
-use crate::speech::Speech;
+use crate::speech::{Speech, negligible_tail};
 use crate::timeline::Groups;
+use crate::timeline::checking::cut_speech;
 use crate::timeline::evaluating::layout;
 use crate::timeline::evaluating::ramp::Ramp;
 use crate::timeline::evaluating::span;
@@ -73,6 +74,9 @@ pub struct Timeline {
     pub(crate) cuts: BTreeMap<usize, Cuts>,
     /// Until when elements hold their last frame to fill their scene or voice or to cover a held clip, by element index.
     pub(crate) holds: BTreeMap<usize, MediaTime>,
+    /// Until when elements last that the request would end before a gap or a voice-over's end, by element index.
+    #[serde(default)]
+    pub(crate) auto_holds: BTreeMap<usize, MediaTime>,
     /// The layout of its boxes.
     pub(crate) boxes: super::flex::Layouts,
     /// The paths of `"focus": "face"`, by element index.
@@ -154,6 +158,7 @@ impl Timeline {
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();
         let open_ended = timeline.open_ended();
+        let requested = timeline.requested_lengths();
         let mut clamped = timeline.resolve_relative_times()?;
         clamped.retain(|warning| !timeline.is_about_unspoken_captions(warning));
         let duration = timeline.resolve_duration(limits)?;
@@ -180,6 +185,7 @@ impl Timeline {
         timeline.page_texts(measure)?;
         let overflowing = timeline.fit_texts(measure);
         timeline.text_boundaries = text_units::boundaries(&timeline, measure);
+        auto_hold::find(&mut timeline, &requested, &open_ended, duration);
         timeline.groups = timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
         for passage in passages {
@@ -195,6 +201,7 @@ impl Timeline {
         timeline.raised = raised;
         timeline.hold_to_ends(&open_ended);
         timeline.holds.extend(hold::covers(&timeline));
+        auto_hold::hold_scenes_and_covers(&mut timeline);
         timeline.holds = crate::timeline::evaluating::masks::holds(&timeline);
         timeline.covers = covers::find(&timeline);
         let mut warnings = timeline.warnings(duration);
@@ -203,6 +210,7 @@ impl Timeline {
         }
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
+        warnings.extend(cut_speech::failures(&timeline, &requested, speech));
         warnings.extend(timeline.utterance_warnings(speech));
         warnings.extend(ignored);
         warnings.extend(uncut);
@@ -282,6 +290,7 @@ impl Timeline {
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),
+            auto_holds: BTreeMap::new(),
             boxes: Default::default(),
             cameras: BTreeMap::new(),
             text_scales: BTreeMap::new(),
@@ -313,19 +322,6 @@ impl Timeline {
         limits
             .refuse_render(self.frames, u64::from(width), u64::from(height))
             .map_or(Ok(duration), |message| Err(exceeded(message)))
-    }
-
-    /// Leaves the one frame that is asked for.
-    fn keep_one(&mut self) -> Option<Warning> {
-        let at = self.composition.encoding.at.unwrap_or(MediaTime::ZERO);
-        let asked = at.frame_at(self.composition.frame_rate);
-        let last = self.last;
-        self.first = asked.min(last);
-        self.frames = 1;
-        (asked > last).then(|| {
-            let message = format!("encoding.at ({at}) is past the end; the last frame is used");
-            Warning::of("encoding.at", WarningCode::Clamped, message)
-        })
     }
 
     /// Facts of the source that an element shows or plays.
@@ -421,7 +417,7 @@ impl Timeline {
     }
 
     /// The length asked for, or the latest end of the visible elements. Sound without an
-    /// `out_point` counts only when nothing visual has an end.
+    /// `out_point` counts only when nothing visual has an end, or if it is a voice-over.
     pub(crate) fn derived_duration(&self) -> MediaTime {
         if let Some(duration) = self.composition.duration {
             return duration;
@@ -443,10 +439,18 @@ impl Timeline {
         ));
         let any_sound =
             || latest(&mut visible().filter(|e| matches!(e.kind, ElementKind::Audio(_))));
-        match visual {
+        let end = match visual {
             Some(end) => trimmed_sound.map_or(end, |sound| sound.max(end)),
             None => any_sound().unwrap_or(MediaTime::new(DEFAULT_SECONDS, 1)),
-        }
+        };
+        let is_open =
+            |scene: &Element| scene.common().relative_duration == Some(RelativeDuration::End);
+        let mut voices = self.composition.voice_overs();
+        voices
+            .retain(|voice| self.is_timed(voice) && self.composition.ancestors(voice).all(is_open));
+        latest(&mut voices.into_iter())
+            .filter(|voice| *voice > end + negligible_tail())
+            .unwrap_or(end)
     }
 }
 

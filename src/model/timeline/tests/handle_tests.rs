@@ -157,8 +157,17 @@ fn a_clip_just_short_of_its_scene_holds_its_last_frame_and_its_mask() {
         (masked.clone(), 1.02, vec![29]),
         (masked.clone(), 1.25, vec![29]),
         (vec![scene(json!({}), &masked)], 1.2, vec![29]),
-        (masked, 1.3, vec![]),
-        (vec![with(video, json!({"duration": 1}))], 1.2, vec![]),
+        (masked, 1.3, vec![29]),
+        (
+            vec![with(video.clone(), json!({"hold": false}))],
+            1.3,
+            vec![],
+        ),
+        (
+            vec![with(video, json!({"duration": 1, "hold": false}))],
+            1.2,
+            vec![],
+        ),
     ] {
         elements.push(media("audio", json!({"out_point": voice})));
         let body = json!({"elements": [scene(json!({}), &elements), scene(json!({"duration": 2}), &[])],

@@ -192,7 +192,10 @@ fn a_counter_ends_on_its_final_value_or_warns() {
             "€987",
         ),
         (Some(1), 5.0, json!({}), "987"),
-        (None, 1.0, json!({"length": 2}), "477"),
+        (None, 1.0, json!({"length": 2}), "987"),
+        (Some(1), 5.0, json!({"length": 2}), "987"),
+        (None, 1.0, json!({"length": 2, "stepped": true}), "477"),
+        (None, 1.0, json!({"length": 2, "format": "mm:ss"}), "07:57"),
         (Some(1), 5.0, json!({"start_time": 2}), "0"),
     ] {
         let mut text = json!({"type": "text", "duration": duration, "counter": counter});
@@ -209,6 +212,14 @@ fn a_counter_ends_on_its_final_value_or_warns() {
         let is_reported = warnings.iter().any(|one| one.code == "counter_unfinished");
         assert_eq!(is_reported, !last.ends_with("987"), "{body}");
     }
+}
+
+#[test]
+fn the_hosted_dialect_does_not_shorten_a_count() {
+    let text = json!({"type": "text", "duration": 1, "counter": {"to_value": 987, "length": 2}});
+    let body = json!({"dialect": "hosted", "elements": [text]});
+    let (_, warnings) = crate::timeline::testing::try_resolve(&body, Vec::new()).expect("valid");
+    assert_eq!(warnings[0].code, "counter_unfinished");
 }
 
 #[test]

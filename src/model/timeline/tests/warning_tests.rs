@@ -162,6 +162,7 @@ fn a_span_that_shots_leave_empty_is_reported() {
         json!({"time": 1, "z_index": 1}),
         std::slice::from_ref(&captions),
     );
+    let unheld = with(shot(0.0), json!({"hold": false}));
     let faded = with(
         shot(2.0),
         json!({"motion": [{"type": "fade"}, {"type": "fade", "reversed": true}]}),
@@ -180,7 +181,10 @@ fn a_span_that_shots_leave_empty_is_reported() {
             "background_visible [1] 60..90",
         ),
         (
-            json!([scene(json!({"duration": 3}), &[shot(0.0)]), card]),
+            json!([
+                scene(json!({"duration": 3}), std::slice::from_ref(&unheld)),
+                card
+            ]),
             "background_visible [0].[0] 60..90",
         ),
         (
@@ -205,7 +209,7 @@ fn a_span_that_shots_leave_empty_is_reported() {
     check(
         &joined(
             "fade",
-            &[scene(json!({"duration": 2.1}), &[shot(0.0)]), card.clone()],
+            &[scene(json!({"duration": 2.1}), &[unheld]), card.clone()],
         ),
         "background_visible [0].[0] 60..78",
     );

@@ -83,7 +83,7 @@ fn the_last_frame_not_after_the_source_time_is_shown() {
 #[test]
 fn an_element_is_there_from_its_time_until_its_end() {
     let body = json!({"duration": 2, "frame_rate": 10, "elements": [clip(&json!({
-        "time": 0.5, "in_point": 1, "out_point": 1.7, "duration": 5
+        "time": 0.5, "in_point": 1, "out_point": 1.7, "duration": 5, "hold": false
     }))]});
     let shown = shown(&body, video(64, 36, frames(0, 10, 50)));
     let expected: Vec<_> = (0..20)
@@ -94,7 +94,7 @@ fn an_element_is_there_from_its_time_until_its_end() {
 
 #[test]
 fn a_source_that_is_a_little_short_is_held_and_one_much_shorter_is_transparent() {
-    let body = |out_point: f64, in_point: f64| json!({"frame_rate": 10, "elements": [clip(&json!({"out_point": out_point, "in_point": in_point}))]});
+    let body = |out_point: f64, in_point: f64| json!({"frame_rate": 10, "elements": [clip(&json!({"out_point": out_point, "in_point": in_point, "hold": false}))]});
     // Ten frames of 100 ms; two of them may be missing.
     let short = || video(64, 36, frames(0, 10, 10));
     let held = shown(&body(1.2, 0.0), short());
@@ -139,9 +139,13 @@ fn sound_that_lasts_longer_than_the_pictures_is_heard_to_its_end() {
             "{fields}"
         );
     }
-    let beyond = shown(&body(json!({"out_point": 4})), source());
+    let beyond = shown(&body(json!({"out_point": 4, "hold": false})), source());
     assert_eq!((beyond[29], beyond[30]), (Some(9), None));
-    let (_, warnings) = try_resolve(&body(json!({"out_point": 4})), vec![source()]).expect("valid");
+    let (_, warnings) = try_resolve(
+        &body(json!({"out_point": 4, "hold": false})),
+        vec![source()],
+    )
+    .expect("valid");
     assert_eq!(warnings[0].code, "source_shorter_than_out_point");
     assert_eq!((warnings[0].from, warnings[0].to), (Some(3.0), Some(4.0)));
     // Sound that is not heard prolongs nothing.

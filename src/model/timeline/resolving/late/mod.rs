@@ -13,6 +13,8 @@ mod speed;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
+
 use self::phrases::Phrases;
 pub use self::speed::{Listen, Tail};
 use crate::composition::late::{LateFields, Phrase, Relation};
@@ -67,7 +69,13 @@ impl LateRequest {
     }
 
     /// Drops the warnings that fitted audio ends early, if it may not be slowed: its duration is then only a limit.
+    /// Of two reports that fitted speech is cut off, the first stays, which gives the speed that it needs.
     pub fn drop_expected_warnings(&self, composition: &Composition, warnings: &mut Vec<Warning>) {
+        let mut cut_off = BTreeSet::new();
+        warnings.retain(|warning| {
+            warning.code != WarningCode::SpeechCutOff.as_str()
+                || cut_off.insert(warning.path.clone())
+        });
         for fit in self.fields.fits.iter().filter(|fit| fit.min >= 1.0) {
             let element = &composition.elements[fit.element];
             if element.visual().is_none() {
@@ -100,8 +108,15 @@ fn decide_times(
     for _ in 0..MAX_ATTEMPTS {
         let mut attempt = timeline.clone();
         decision.warnings.clear();
-        let Err(error) = settle_all(fields, &order, &mut attempt, &mut phrases, listen, decision)
-        else {
+        let Err(error) = settle_all(
+            fields,
+            &order,
+            &mut attempt,
+            &mut phrases,
+            speech,
+            listen,
+            decision,
+        ) else {
             return phrases.check_played(&attempt);
         };
         errors.push((phrases.resolved_count(), error));
@@ -118,6 +133,7 @@ fn settle_all<'a>(
     order: &[Unknown],
     timeline: &mut Timeline,
     phrases: &mut Phrases<'a>,
+    speech: &[Speech],
     listen: Listen<'_>,
     decision: &mut Decision,
 ) -> Result<(), ResolveError> {
@@ -158,7 +174,7 @@ fn settle_all<'a>(
     for fit in &fields.fits {
         let clip = timeline.composition.elements[fit.element].clip();
         numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
-        warnings.extend(speed::cut_off(timeline, fit, listen));
+        warnings.extend(speed::cut_off(timeline, fit, speech, listen));
     }
     Ok(())
 }

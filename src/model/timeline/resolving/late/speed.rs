@@ -3,7 +3,7 @@
 use crate::composition::late::FittedClip;
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Element, Warning, WarningCode};
-use crate::speech::Span;
+use crate::speech::{Span, Speech, Timing, negligible_tail};
 use crate::timeline::Timeline;
 use crate::timeline::captioning::cues::millis;
 
@@ -29,25 +29,36 @@ pub struct Tail {
 /// The millisecond at which what counts in a tail ends. `None`: there is none of it, or that is unknown.
 pub type Listen<'a> = &'a dyn Fn(Tail) -> Option<i64>;
 
-/// The speed at which a clip that exceeds `max` plays all its speech. `None`: it loses none, or is music.
-fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Option<f64> {
+/// The speed at which a clip plays all its speech.
+struct Needed {
+    speed: f64,
+    /// Whether the clip is known to be audible after its cut.
+    is_certain: bool,
+}
+
+/// The need of a clip that exceeds `max`. `None`: it loses no speech, or is music.
+fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Option<Needed> {
     let element = &timeline.composition.elements[fit.element];
     let clip = element.clip()?;
     let whole = rounded(exact(timeline, element)?);
-    let is_music =
-        element.utterance().is_none() && (clip.repeats || timeline.is_background(element));
+    let is_video = element.visual().is_some();
+    let is_music = element.utterance().is_none()
+        && (clip.repeats || clip.duck.is_some() || is_video && timeline.is_background(element));
     if whole <= fit.max || is_music || !element.is_visible() || timeline.gain(element) <= 0.0 {
         return None;
     }
+    let certain = |speed| Needed {
+        speed,
+        is_certain: true,
+    };
     let (source, info) = timeline.source_of(element.index)?;
     let (start, end) = timeline.trim(element)?;
     let duration = element.common().duration?;
     let cut = start + duration.times(fit.max);
     let reach = MediaTime::from_f64(FittedClip::TAIL_SECONDS);
-    let is_video = element.visual().is_some();
     let continues = end > cut + reach;
     if !is_video && (continues || clip.repeats) {
-        return Some(whole);
+        return Some(certain(whole));
     }
     let milliseconds = |time: MediaTime| i64::try_from(time.round_to(1000)).ok();
     let last = listen(Tail {
@@ -60,12 +71,20 @@ fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Opti
         is_speech_only: is_video,
     });
     match last.map(millis) {
-        Some(last) if is_video => (last > cut + Clip::max_hold()).then_some(whole),
-        Some(last) => Some(rounded(
+        Some(last) if is_video => (last > cut + Clip::max_hold()).then(|| certain(whole)),
+        Some(last) => Some(certain(rounded(
             (last.min(end) - start).as_f64() / duration.as_f64(),
-        )),
-        None => (!is_video).then_some(whole),
+        ))),
+        None => (!is_video).then_some(Needed {
+            speed: whole,
+            is_certain: false,
+        }),
     }
+}
+
+/// Whether only its level or its keyframes suggest that a clip is music.
+fn may_be_music(timeline: &Timeline, element: &Element) -> bool {
+    element.utterance().is_none() && timeline.is_background(element)
 }
 
 /// The speed at which the trimmed source lasts for `duration`. `None`: the element has no duration yet, or plays no clip.
@@ -81,8 +100,11 @@ fn rounded(speed: f64) -> f64 {
 
 /// Sets the clip's speed, if its duration is known.
 pub(super) fn apply(timeline: &mut Timeline, fit: &FittedClip, listen: Listen<'_>) {
-    let speed = for_speech(timeline, fit, listen)
-        .or_else(|| fitted(timeline, &timeline.composition.elements[fit.element]));
+    let element = &timeline.composition.elements[fit.element];
+    let needed = for_speech(timeline, fit, listen).filter(|_| !may_be_music(timeline, element));
+    let speed = needed
+        .map(|needed| needed.speed)
+        .or_else(|| fitted(timeline, element));
     if let Some(clip) = timeline.composition.elements[fit.element].clip_mut() {
         clip.speed = speed.unwrap_or(1.0).max(fit.min).min(fit.max);
     }
@@ -107,20 +129,33 @@ fn fitted(timeline: &Timeline, element: &Element) -> Option<f64> {
     Some(usual.unwrap_or((exact * FINE_STEPS).floor() / FINE_STEPS))
 }
 
-/// A warning if a voice is too long even at the highest speed.
+/// A failure if audio loses words even at the highest speed, or a warning if a clip may. `speech[n]` is that of source `n`.
 pub(super) fn cut_off(
     timeline: &Timeline,
     fit: &FittedClip,
+    speech: &[Speech],
     listen: Listen<'_>,
 ) -> Option<Warning> {
     let element = &timeline.composition.elements[fit.element];
-    let needed = for_speech(timeline, fit, listen)?;
+    let Needed { speed, is_certain } =
+        for_speech(timeline, fit, listen).filter(|needed| needed.speed > fit.max)?;
     let duration = element.common().duration?;
-    (needed > fit.max).then(|| {
-        let message = format!(
-            "the audio needs speed {needed} to fit {duration}, but fit_speed.max is {}; raise it, lengthen duration, or shorten the audio",
-            fit.max
-        );
-        Warning::of(element.path(), WarningCode::AudioCutOff, message)
-    })
+    let (source, _) = timeline.source_of(element.index)?;
+    let result = speech.get(source).and_then(|own| own.synthesised.as_ref());
+    let is_estimate =
+        result.is_some_and(|own| matches!(own.timing, Timing::Pending | Timing::Unheard));
+    let lost = duration.times(speed / fit.max) - duration;
+    let code =
+        if is_certain && !is_estimate && element.visual().is_none() && lost > negligible_tail() {
+            WarningCode::SpeechCutOff
+        } else if may_be_music(timeline, element) {
+            return None;
+        } else {
+            WarningCode::AudioCutOff
+        };
+    let message = format!(
+        "the audio needs speed {speed} to fit {duration}, but fit_speed.max is {}; raise it, lengthen duration, or shorten the audio",
+        fit.max
+    );
+    Some(Warning::of(element.path(), code, message))
 }

@@ -1,0 +1,105 @@
+//! Finds the `speech` that loses words to a length that the request states.
+
+use crate::composition::time::MediaTime;
+use crate::composition::{Element, Warning, WarningCode};
+use crate::speech::{Speech, Timing, negligible_tail};
+use crate::timeline::Timeline;
+use crate::timeline::captioning::cues::millis;
+use crate::timeline::resolving::cuts::Span;
+use crate::timeline::resolving::relative::RequestedLengths;
+
+/// Seconds of silence that a provider's audio may end with, besides the pauses of its text.
+const MAX_TRAILING_SILENCE: f64 = 1.0;
+
+/// `speech[n]` is that of source `n`.
+pub(crate) fn failures(
+    timeline: &Timeline,
+    requested: &RequestedLengths,
+    speech: &[Speech],
+) -> Vec<Warning> {
+    let failure = |element: &Element| {
+        let spoken_until = last_word_end(timeline, requested, element, speech)?;
+        let (cut, owner) = stated_cut(timeline, requested, element)?;
+        (spoken_until > cut + negligible_tail()).then(|| {
+            let message = format!(
+                "the speech lasts until {spoken_until}, but the duration of {owner} cuts it off at {cut}; remove or raise \
+                 that duration, shorten the text, or give the speech \"duration\": \"end\" and fit_speed with a sufficient max"
+            );
+            Warning::of(element.path(), WarningCode::SpeechCutOff, message)
+        })
+    };
+    let utterances = timeline.composition.utterances();
+    utterances
+        .map(|(element, _)| element)
+        .filter(|element| timeline.gain(element) > 0.0)
+        .filter_map(failure)
+        .collect()
+}
+
+/// The earliest stated end around an element, and whose it is. Its own counts only if that is relative.
+fn stated_cut<'a>(
+    timeline: &'a Timeline,
+    requested: &RequestedLengths,
+    element: &'a Element,
+) -> Option<(MediaTime, &'a str)> {
+    let composition = &timeline.composition;
+    let scenes = composition
+        .ancestors(element)
+        .filter(|scene| scene.common().stated.has("duration"));
+    let own = requested.is_relative(element).then_some(element);
+    let parts = own.into_iter().chain(scenes).filter_map(|part| {
+        let common = part.common();
+        Some((common.time + common.duration?, part.path()))
+    });
+    let output = composition.duration.filter(|_| requested.has_output_end);
+    // An outer length comes first among equal ones, because `"end"` only passes that on.
+    let mut cuts = Vec::from_iter(parts.chain(output.map(|end| (end, "the composition"))));
+    cuts.reverse();
+    cuts.into_iter().min_by_key(|(end, _)| *end)
+}
+
+/// When the last word ends that the element's own trim and numeric `duration` leave.
+fn last_word_end(
+    timeline: &Timeline,
+    requested: &RequestedLengths,
+    element: &Element,
+    speech: &[Speech],
+) -> Option<MediaTime> {
+    let (clip, common) = (element.clip()?, element.common());
+    let in_point = timeline.in_point(element, clip);
+    let played = |time| timeline.elapsed(element, clip, time - in_point);
+    let own_duration = common.duration.filter(|_| !requested.is_relative(element));
+    let trimmed = played(timeline.out_point(element, clip)?);
+    let own_end = own_duration.map_or(trimmed, |duration| duration.min(trimmed));
+    let ends = spoken(timeline, element, speech)?
+        .into_iter()
+        .filter(|word| timeline.is_chosen(element, *word))
+        .map(|(start, end)| [start, end].map(|time| timeline.cut(element, time)))
+        .filter(|[start, end]| *end > in_point && played(in_point.max(*start)) < own_end)
+        .map(|[_, end]| played(end).min(own_end));
+    Some(common.time + ends.max()?)
+}
+
+/// The source time in which words are certainly spoken. `None`: the speech is not synthesised.
+fn spoken(timeline: &Timeline, element: &Element, speech: &[Speech]) -> Option<Vec<Span>> {
+    let (source, info) = timeline.source_of(element.index)?;
+    let (known, audio) = (speech.get(source)?, info.audio()?);
+    let result = known.synthesised.as_ref()?;
+    let span = |(start, end)| (millis(start), millis(end));
+    Some(match (result.timing, known.regions.get(&audio.track)) {
+        (Timing::Pending | Timing::Unheard, _) => return None,
+        (Timing::Reported, _) => {
+            let words = result.words.iter();
+            words.map(|word| span((word.start, word.end))).collect()
+        }
+        (_, Some(regions)) => regions.iter().copied().map(span).collect(),
+        (_, None) => {
+            let silence = MAX_TRAILING_SILENCE + element.utterance()?.pause_seconds();
+            let end = MediaTime::from_nanos(audio.end) - MediaTime::from_f64(silence);
+            vec![(MediaTime::ZERO, end)]
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests;
