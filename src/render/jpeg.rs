@@ -36,6 +36,21 @@ fn options() -> DecoderOptions {
 
 /// Decodes a picture of one or three colours.
 pub(super) fn strictly(file: &[u8]) -> Strictly {
+    const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];
+    let decoded = decode(file);
+    if !matches!(decoded, Strictly::Damaged) || file.ends_with(&END_OF_IMAGE) {
+        return decoded;
+    }
+    // If only the marker is missing, no pixel depends on what stands in its place.
+    let data = file.strip_suffix(&[0xff]).unwrap_or(file);
+    let padded = |byte: u8| decode(&[data, &[byte; 64], &END_OF_IMAGE].concat());
+    match (padded(0), padded(0xaa)) {
+        (Strictly::Whole(one), Strictly::Whole(other)) if one == other => Strictly::Whole(one),
+        _ => Strictly::Damaged,
+    }
+}
+
+fn decode(file: &[u8]) -> Strictly {
     let mut headers = JpegDecoder::new(Cursor::new(file));
     if headers.decode_headers().is_err() {
         return Strictly::Unknown;
@@ -149,6 +164,19 @@ mod tests {
         for part in [50, 60, 90] {
             let cut = &file[..file.len() * part / 100];
             assert!(matches!(strictly(cut), Strictly::Damaged), "{part} %");
+        }
+    }
+
+    #[test]
+    fn a_picture_that_lacks_only_its_end_marker_is_whole() {
+        let file = written(&noise(200, 150).into());
+        let usual = image::load_from_memory(&file).unwrap();
+        for lost in [1, 2] {
+            let found = strictly(&file[..file.len() - lost]);
+            assert!(
+                matches!(found, Strictly::Whole(found) if found == usual),
+                "{lost}"
+            );
         }
     }
 

@@ -10,7 +10,10 @@ use super::carried::{self, Name};
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{Warning, WarningCode};
 use crate::plan::Plan;
+use crate::timeline::Timeline;
 
+/// Stands for the background image where an element's index is expected.
+pub(super) const BACKGROUND: usize = usize::MAX;
 /// Spans of one element; what is beyond is added to the last.
 const SPANS: usize = 8;
 /// Elements that are reported.
@@ -20,6 +23,7 @@ const TOGETHER: i64 = 200_000_000;
 const NAME: Name = *b"framelane damage";
 /// That of the box for uncertain mattes, which older builds skip.
 const MATTES: Name = *b"framelane mattes";
+const NOBODY: Name = *b"framelane nobody";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Damage {
@@ -27,6 +31,9 @@ pub(super) struct Damage {
     damaged: Spans,
     /// Where `remove_background` has no clear result.
     uncertain: Spans,
+    /// The segments of those in which it finds nobody. One with people carries no mark, so that it can be cached for
+    /// other compositions.
+    nobody: Spans,
 }
 
 /// Spans of the output, in nanoseconds, by element.
@@ -71,20 +78,16 @@ impl Spans {
         let mut moved = Self::default();
         for (&element, spans) in &self.0 {
             for &(from, to) in spans {
-                let counterpart = plan.counterpart(
-                    element,
-                    FrameIndex(frame(from)),
-                    FrameIndex(frame(from) + frames),
-                );
+                let (original, duplicate) =
+                    (FrameIndex(frame(from)), FrameIndex(frame(from) + frames));
+                let counterpart = match element {
+                    BACKGROUND => None,
+                    _ => plan.counterpart(element, original, duplicate),
+                };
                 moved.add(counterpart.unwrap_or(element), later(from), later(to));
             }
         }
         moved
-    }
-
-    fn iter(&self) -> impl Iterator<Item = (usize, (i64, i64))> {
-        let elements = self.0.iter();
-        elements.flat_map(|(element, spans)| spans.iter().map(|span| (*element, *span)))
     }
 }
 
@@ -99,6 +102,11 @@ impl Damage {
         self.uncertain.add(element, from, to);
     }
 
+    /// The same for one in which no frame has a person.
+    pub(super) fn add_nobody(&mut self, element: usize, from: i64, to: i64) {
+        self.nobody.add(element, from, to);
+    }
+
     pub(super) fn is_damaged(&self) -> bool {
         !self.damaged.0.is_empty()
     }
@@ -107,6 +115,7 @@ impl Damage {
     pub(super) fn extend(&mut self, later: &Self) {
         self.damaged.extend(&later.damaged);
         self.uncertain.extend(&later.uncertain);
+        self.nobody.extend(&later.nobody);
     }
 
     /// That of a duplicate segment that is `frames` later.
@@ -114,12 +123,17 @@ impl Damage {
         Self {
             damaged: self.damaged.moved(plan, frames),
             uncertain: self.uncertain.moved(plan, frames),
+            nobody: self.nobody.moved(plan, frames),
         }
     }
 
     /// Writes it at the end of a file of boxes, unless it is empty.
     pub(super) fn append_to(&self, file: &Path) -> std::io::Result<()> {
-        for (name, spans) in [(&NAME, &self.damaged), (&MATTES, &self.uncertain)] {
+        for (name, spans) in [
+            (&NAME, &self.damaged),
+            (&MATTES, &self.uncertain),
+            (&NOBODY, &self.nobody),
+        ] {
             if !spans.0.is_empty() {
                 carried::append(file, name, &serde_json::to_vec(spans)?)?;
             }
@@ -138,30 +152,77 @@ impl Damage {
         Ok(Self {
             damaged: read(&NAME)?,
             uncertain: read(&MATTES)?,
+            nobody: read(&NOBODY)?,
         })
     }
 
-    /// One warning for each span.
-    pub(super) fn warnings<'a>(&self, path_of: impl Fn(usize) -> &'a str + Copy) -> Vec<Warning> {
-        let kinds = [
-            (
-                &self.damaged,
-                WarningCode::SourceDamaged,
-                "the source is damaged in this time range; the decodable part is used",
-            ),
-            (
-                &self.uncertain,
-                WarningCode::BackgroundUncertain,
-                "remove_background found nobody, or no clear outline, in this time range; it is for people near the camera",
-            ),
-        ];
-        let spans = kinds.into_iter().flat_map(|(spans, code, message)| {
-            spans.iter().map(move |(element, (from, to))| {
-                Warning::of(path_of(element), code, message).between(seconds(from), seconds(to))
-            })
-        });
-        spans.collect()
+    /// One warning for each span, or one failure for an element that is wrong throughout.
+    pub(super) fn warnings(&self, timeline: &Timeline) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for (&element, spans) in &self.damaged.0 {
+            let (path, source) = match element {
+                BACKGROUND => ("background_image_url", timeline.background_source()),
+                _ => (
+                    timeline.composition.path_of(element),
+                    timeline.source_of(element),
+                ),
+            };
+            if source.is_some_and(|(_, info)| info.is_still()) {
+                warnings.push(incomplete_image(path));
+            } else {
+                let message =
+                    "the source is damaged in this time range; the decodable part is used";
+                warnings.extend(during(
+                    spans,
+                    Warning::of(path, WarningCode::SourceDamaged, message),
+                ));
+            }
+        }
+        for (&element, spans) in &self.uncertain.0 {
+            let path = timeline.composition.path_of(element);
+            if self.lacks_people(timeline, element) == Some(true) {
+                let message = "remove_background found nobody, so the element is transparent; use footage of people \
+                    near the camera, a green screen or a matte";
+                warnings.push(Warning::of(path, WarningCode::PersonNotFound, message));
+            } else {
+                let message = "remove_background found nobody, or no clear outline, in this time range; it is for people near the camera";
+                warnings.extend(during(
+                    spans,
+                    Warning::of(path, WarningCode::BackgroundUncertain, message),
+                ));
+            }
+        }
+        warnings
     }
+
+    /// Whether a cutout is empty in all its frames, and no copy of its source fills the gap.
+    fn lacks_people(&self, timeline: &Timeline, index: usize) -> Option<bool> {
+        let element = timeline.composition.elements.get(index)?;
+        let frames = timeline.output_frames(element)?;
+        let rate = timeline.composition.frame_rate;
+        let nanos = |frame| MediaTime::of_frame(FrameIndex(frame), rate).floor_nanos();
+        let is_still = timeline.source_of(index)?.1.is_still();
+        let covers = |&(from, to): &(i64, i64)| {
+            is_still
+                || i128::from(from) <= nanos(frames.start) && nanos(frames.end) <= i128::from(to)
+        };
+        Some(
+            self.nobody.0.get(&index)?.first().is_some_and(covers)
+                && !timeline.has_uncut_copy(element),
+        )
+    }
+}
+
+/// The failure of the still image at `path`, which decodes only in part.
+pub(super) fn incomplete_image(path: &str) -> Warning {
+    let message = "the image is truncated or corrupt, and decodes only in part; replace the file";
+    Warning::of(path, WarningCode::ImageIncomplete, message)
+}
+
+/// A copy of `warning` for each span.
+fn during(spans: &[(i64, i64)], warning: Warning) -> impl Iterator<Item = Warning> {
+    let timed = move |&(from, to): &_| warning.clone().between(seconds(from), seconds(to));
+    spans.iter().map(timed)
 }
 
 #[expect(
@@ -174,7 +235,115 @@ fn seconds(nanos: i64) -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use cluster::model::Digest;
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::composition::{Json, Limits, SourceKind, validate};
+    use crate::render::text::TextEngine;
+    use crate::timeline::{FrameTable, MediaInfo, Source, VideoInfo, YuvColor};
+
+    const SECOND: i64 = 1_000_000_000;
+
+    /// Three seconds of a background image and of `elements`. These have one source of so many `frames`: a video, or a JPEG of 1.
+    fn timeline(elements: &Value, frames: u64) -> Timeline {
+        let mut elements = elements.clone();
+        for element in elements.as_array_mut().unwrap() {
+            element["type"] = if frames == 1 { "image" } else { "video" }.into();
+            element["source_url"] = "http://a.example/a".into();
+            element["duration"] = 3.into();
+        }
+        let body = json!({"width": 64, "height": 64, "frame_rate": 30, "elements": elements,
+            "background_image_url": "http://a.example/b"});
+        let (composition, _) = validate(&Json::new(body), &Limits::default()).unwrap();
+        let uses = composition.source_urls().into_iter().zip(0..);
+        let sources = uses.map(|(used, number)| {
+            let is_image = used.kind == SourceKind::Image;
+            let video = VideoInfo {
+                track: 0,
+                codec: "mjpeg".to_owned(),
+                width: 64,
+                height: 64,
+                coded_width: 64,
+                coded_height: 64,
+                rotation: 0,
+                mirrored: false,
+                plain: false,
+                color: YuvColor::OUTPUT,
+                frames: FrameTable::constant(30, 1, if is_image { 1 } else { frames }),
+            };
+            let info = MediaInfo {
+                container: if is_image { "jpeg" } else { "mp4" }.to_owned(),
+                video: Some(video),
+                ..MediaInfo::of_table()
+            };
+            Source {
+                digest: Digest([number; 32]),
+                info,
+            }
+        });
+        let (sources, limits) = (sources.collect(), Limits::default());
+        Timeline::resolve(composition, sources, &[], &TextEngine::new(), &limits)
+            .unwrap()
+            .0
+    }
+
+    fn failure(damage: &Damage, timeline: &Timeline) -> Option<String> {
+        let error = timeline
+            .check_warnings(&mut damage.warnings(timeline))
+            .err()?;
+        Some(format!("{} {}", error.code, error.path))
+    }
+
+    #[test]
+    fn a_damaged_still_fails_and_a_damaged_video_does_not() {
+        for (element, frames, expected) in [
+            (0, 1, Some("image_incomplete elements[0]")),
+            (
+                BACKGROUND,
+                90,
+                Some("image_incomplete background_image_url"),
+            ),
+            (0, 90, None),
+        ] {
+            let mut damage = Damage::default();
+            damage.add(element, 0, SECOND);
+            assert_eq!(
+                failure(&damage, &timeline(&json!([{}]), frames)).as_deref(),
+                expected
+            );
+        }
+    }
+
+    #[test]
+    fn a_cutout_fails_if_no_segment_has_a_person() {
+        let cutout = json!({"remove_background": true});
+        // Each letter is a segment of a second: it has nobody, a blurry outline, or a clear one.
+        for (elements, frames, segments, fails) in [
+            (json!([cutout]), 90, "nnn", true),
+            (json!([cutout, cutout]), 90, "nnn", true),
+            (json!([cutout]), 90, "nbn", false),
+            (json!([cutout]), 90, "ncn", false),
+            (json!([cutout]), 90, "nnc", false),
+            (json!([cutout]), 90, "cnn", false),
+            (json!([cutout, {}]), 90, "nnn", false),
+            (json!([cutout]), 1, "n", true),
+            (json!([cutout]), 1, "bbb", false),
+        ] {
+            let mut damage = Damage::default();
+            for (verdict, from) in segments.chars().zip([0, SECOND, 2 * SECOND]) {
+                if verdict != 'c' {
+                    damage.add_uncertain(0, from, from + SECOND);
+                }
+                if verdict == 'n' {
+                    damage.add_nobody(0, from, from + SECOND);
+                }
+            }
+            let found = failure(&damage, &timeline(&elements, frames));
+            let expected = fails.then_some("person_not_found elements[0]");
+            assert_eq!(found.as_deref(), expected, "{elements} {segments}");
+        }
+    }
 
     #[test]
     fn damage_is_carried_at_the_end_of_a_file_of_boxes() {
@@ -198,7 +367,7 @@ mod tests {
         damage.append_to(&file).unwrap();
         let read = Damage::of(&file).unwrap();
         assert_eq!(read, damage);
-        let warnings = read.warnings(|element| if element == 3 { "elements[3]" } else { "" });
+        let warnings = read.warnings(&timeline(&json!([{}, {}, {}, {}]), 90));
         assert_eq!(warnings.len(), 2);
         assert_eq!(warnings[0].path, "elements[3]");
         assert_eq!((warnings[0].from, warnings[0].to), (Some(1.0), Some(1.08)));
@@ -213,6 +382,7 @@ mod tests {
         damage.add(3, 0, 40);
         assert_eq!(Damage::of(old.path()).unwrap(), damage);
         damage.add_uncertain(1, 40, 80);
+        damage.add_nobody(1, 40, 80);
         damage.append_to(new.path()).unwrap();
         assert_eq!(carried::read(new.path(), &NAME).unwrap().unwrap(), RELEASED);
         assert_eq!(Damage::of(new.path()).unwrap(), damage);
@@ -228,6 +398,9 @@ mod tests {
                 n * 1_000_000_000 + 1,
             );
         }
-        assert_eq!(damage.warnings(|_| "").len(), ELEMENTS * SPANS);
+        assert_eq!(
+            damage.damaged.0.values().flatten().count(),
+            ELEMENTS * SPANS
+        );
     }
 }

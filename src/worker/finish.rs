@@ -17,6 +17,7 @@ use super::loudness;
 use super::order::{JoinOrder, Made};
 use super::scratch::bytes_in;
 use super::tools::Tools;
+use crate::composition::Warning;
 use crate::media::{JoinSettings, MediaEngine};
 use crate::output::{Container, Holds};
 use crate::plan::Plan;
@@ -44,6 +45,7 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
         segments: segments.cloned().collect(),
         ..order.clone()
     };
+    let mut warnings = damage_warnings(order, &plan)?;
     let composition = &plan.timeline.composition;
     let (rate, container) = (composition.frame_rate, composition.output_format);
     let settings = JoinSettings {
@@ -61,20 +63,6 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
     })
     .map_err(|error| failure::of_media(&error, None))?;
     check(engine.as_ref(), &file, &plan)?;
-    let mut damage = Damage::default();
-    for (index, part) in order.segments.iter().chain(&order.audio).enumerate() {
-        let found = Damage::of(part).map_err(|error| failure::of_io(&error))?;
-        let ranges = originals
-            .get(&index)
-            .and_then(|original| plan.segments.get(*original).zip(plan.segments.get(index)));
-        damage.extend(&match ranges {
-            Some((original, duplicate)) => {
-                found.moved(&plan, duplicate.start.saturating_sub(original.start))
-            }
-            None => found,
-        });
-    }
-    let mut warnings = damage.warnings(|element| composition.path_of(element));
     if let Some(audio) = &order.audio {
         let stuck = ducking::warnings(audio, &plan.timeline);
         warnings.extend(stuck.map_err(|error| failure::of_io(&error))?);
@@ -107,6 +95,28 @@ pub(super) fn join(tools: &Tools, order: &JoinOrder, run: &Run) -> Result<(), Fa
         warnings,
         join_millis: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
     })
+}
+
+/// Judges the damage that the segments and the audio carry. They are cached with it, so `allow` is in no cache key.
+fn damage_warnings(order: &JoinOrder, plan: &Plan) -> Result<Vec<Warning>, Failure> {
+    let originals = &plan.reuse.duplicates;
+    let mut damage = Damage::default();
+    for (index, part) in order.segments.iter().chain(&order.audio).enumerate() {
+        let found = Damage::of(part).map_err(|error| failure::of_io(&error))?;
+        let ranges = originals
+            .get(&index)
+            .and_then(|original| plan.segments.get(*original).zip(plan.segments.get(index)));
+        damage.extend(&match ranges {
+            Some((original, duplicate)) => {
+                found.moved(plan, duplicate.start.saturating_sub(original.start))
+            }
+            None => found,
+        });
+    }
+    let mut warnings = damage.warnings(&plan.timeline);
+    let judged = plan.timeline.check_warnings(&mut warnings);
+    judged.map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    Ok(warnings)
 }
 
 /// Writes the thumbnail. A node may lack the decoder of a codec that it encodes; that does not fail the render.

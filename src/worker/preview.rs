@@ -146,7 +146,7 @@ pub(super) fn preview(
             Some(drawn) => drawn,
             None => draw(number)?,
         };
-        warnings.extend(damage.warnings(|element| timeline.composition.path_of(element)));
+        warnings.extend(damage.warnings(&timeline));
         timeline.judge(&mut warnings);
         // Both take a while, and neither needs the other.
         let (digests, file) = thread::scope(|scope| {

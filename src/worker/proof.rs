@@ -3,10 +3,11 @@
 use cluster::model::Failure;
 
 use super::child::Run;
+use super::damage::incomplete_image;
 use super::failure;
 use super::prepare::Known;
 use super::tools::Tools;
-use crate::composition::{SourceKind, Warning, WarningCode};
+use crate::composition::{SourceKind, Warning};
 use crate::render::image::is_damaged_image;
 
 /// Intact images that a worker remembers, because the rows of a batch share most of theirs.
@@ -33,12 +34,7 @@ pub(super) fn decode_images(
         let is_damaged = is_damaged_image(&source.file, tools.settings().pixels)
             .map_err(|error| failure::of_render(&error, Some(&source.path)))?;
         if is_damaged {
-            let message = "the image is truncated or corrupt; replace the file";
-            warnings.push(Warning::of(
-                &source.path,
-                WarningCode::SourceDamaged,
-                message,
-            ));
+            warnings.push(incomplete_image(&source.path));
         } else {
             tools.intact_images.insert(digest);
         }

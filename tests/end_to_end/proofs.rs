@@ -97,9 +97,9 @@ async fn a_truncated_image_is_found_outside_the_frame() -> Result<()> {
         {"type": "image", "source_url": "{{photo}}", "time": 0.9, "duration": 0.1}]});
     let rows = ["whole.png", "half.png", "half.jpg"].map(|name| json!({"photo": origin.url(name)}));
     write(&turn, &template, &json!(rows))?;
-    expect(&turn, BATCH, 1, "1 failed, 1 with warnings").await?;
+    expect(&turn, BATCH, 1, "2 failed").await?;
     let page = fs::read_to_string(turn.bench.file("proofs/index.html"))?;
-    assert!(page.contains("invalid_source") && page.contains("source_damaged"));
+    assert!(page.contains("invalid_source") && page.contains("image_incomplete"));
     Ok(())
 }
 

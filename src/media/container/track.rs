@@ -16,6 +16,13 @@ pub struct Contents {
 pub enum Finding {
     /// The file ends before what it announces; what is there is used.
     Truncated,
+    /// A truncated file states a length that its packets do not reach.
+    Missing {
+        /// The index of the track. `None`: the length is that of the longest one.
+        track: Option<usize>,
+        /// The difference.
+        nanos: i64,
+    },
     /// Part of the file is left alone: a sentence.
     Ignored(String),
     /// Bytes that are no packet were passed over, before media time `at` (nanoseconds) of the
@@ -26,6 +33,24 @@ pub enum Finding {
         /// What was wrong, as a lowercase fragment.
         what: String,
     },
+}
+
+impl Finding {
+    /// Whether it says that the file is truncated.
+    #[must_use]
+    pub fn is_truncation(&self) -> bool {
+        matches!(self, Self::Truncated | Self::Missing { .. })
+    }
+
+    /// What the longest of `tracks` lacks of the `stated` nanoseconds.
+    pub(super) fn short_of<'a>(
+        stated: i64,
+        tracks: impl IntoIterator<Item = &'a Track>,
+    ) -> Option<Self> {
+        let ends = tracks.into_iter().map(|one| one.clock.nanos(one.end()));
+        let nanos = stated.saturating_sub(ends.max()?);
+        (nanos > 0).then_some(Self::Missing { track: None, nanos })
+    }
 }
 
 /// One track.
@@ -67,6 +92,12 @@ pub struct Track {
 }
 
 impl Track {
+    /// The tick at which its packets end.
+    pub(super) fn end(&self) -> i64 {
+        let end = |one: &Packet| one.pts.max(one.dts).saturating_add(one.duration.into());
+        self.packets.iter().map(end).max().unwrap_or(0)
+    }
+
     /// The first packet that sound comes of. Vorbis' first one gives nothing: its half that
     /// would overlap with the packet before is missing.
     #[must_use]

@@ -57,6 +57,7 @@ pub(super) fn probe(
             None => MediaError::Invalid("no decodable video or audio track".into()),
         });
     }
+    notices.extend(missing(contents, video.as_ref(), &sounds));
     ignored(contents, &opened, &sounds, &mut notices);
     Ok(MediaInfo {
         container: contents.container.name().into(),
@@ -90,19 +91,38 @@ fn findings(contents: &Contents) -> Vec<Notice> {
     contents
         .findings
         .iter()
-        .map(|finding| match finding {
-            Finding::Truncated => Notice::of(
+        .filter_map(|finding| match finding {
+            Finding::Truncated => Some(Notice::of(
                 WarningCode::SourceDamaged,
                 "the file is truncated; the available part is used",
-            ),
-            Finding::Ignored(what) => Notice::of(WarningCode::TracksIgnored, what.clone()),
-            Finding::Damaged { at, what } => Notice::of(
-                WarningCode::SourceDamaged,
-                format!("the file is damaged: {what}"),
-            )
-            .between(*at, *at),
+            )),
+            Finding::Missing { .. } => None,
+            Finding::Ignored(what) => Some(Notice::of(WarningCode::TracksIgnored, what.clone())),
+            Finding::Damaged { at, what } => {
+                let message = format!("the file is damaged: {what}");
+                Some(Notice::of(WarningCode::SourceDamaged, message).between(*at, *at))
+            }
         })
         .collect()
+}
+
+/// The source time that each usable track of a truncated file lacks.
+fn missing(contents: &Contents, video: Option<&VideoInfo>, sounds: &[AudioInfo]) -> Vec<Notice> {
+    let video = video.map(|video| (video.track, video.frames.end()));
+    let sounds = sounds.iter().map(|sound| (sound.track, sound.end));
+    let ends: Vec<(usize, i64)> = video.into_iter().chain(sounds).collect();
+    let longest = ends.iter().map(|(_, end)| *end).max().unwrap_or(0);
+    let of_track = |&(index, end): &(usize, i64)| {
+        contents.findings.iter().find_map(|finding| {
+            let (from, nanos) = match *finding {
+                Finding::Missing { track: None, nanos } => (longest, nanos),
+                Finding::Missing { track, nanos } if track == Some(index) => (end, nanos),
+                _ => return None,
+            };
+            Some(Notice::missing(index, from, from.saturating_add(nanos)))
+        })
+    };
+    ends.iter().filter_map(of_track).collect()
 }
 
 /// Sound tracks that can be decoded; those that cannot are noted. The second: why the first of
@@ -446,3 +466,6 @@ fn without_rounding((across, down): (u32, u32), shorter_side: u32) -> (u32, u32)
         (across, down)
     }
 }
+
+#[cfg(test)]
+mod tests;

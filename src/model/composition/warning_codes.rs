@@ -361,7 +361,7 @@ warning_codes! {
             cause: "The audio track does not cover the end of the range used; the gap is silent",
             remedy: "Trim the element if that matters";
         SourceDamaged = "source_damaged", Warning,
-            cause: "The file is truncated or corrupt; the decodable part is used",
+            cause: "The file is corrupt, or truncated where little or nothing is known to be missing; the decodable part is used",
             remedy: "Check the output; replace the file";
         PlaylistLengthMismatch = "playlist_length_mismatch", Warning,
             cause: "The media of an [HLS import](api.md#hls-playlists) is shorter or longer than its playlist says",
@@ -376,7 +376,7 @@ warning_codes! {
             cause: "Frames share a PTS, or an animated image (AVIF, HEIC, SVG) is shown as a still",
             remedy: "Re-encode; use APNG, GIF, WebP or video for animation";
         CodecUnsupported = "codec_unsupported", Warning,
-            cause: "One track cannot be decoded; the others are used",
+            cause: "A track that the element can do without cannot be decoded; the others are used",
             remedy: "Transcode to a [supported codec](inputs.md)";
         TracksIgnored = "tracks_ignored", Warning,
             cause: "The file has unused tracks, or part of an image is [unsupported](inputs.md#images)",

@@ -31,7 +31,18 @@ pub struct Estimate {
     pub(super) denoised: [Map; 3],
     /// The probability of a person.
     pub(super) person: Map,
-    is_uncertain: bool,
+    verdict: Verdict,
+}
+
+/// What the model makes of a frame.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// People with a clear outline.
+    Clear,
+    /// People without one.
+    Blurry,
+    /// No person.
+    Nobody,
 }
 
 impl Estimate {
@@ -73,18 +84,25 @@ impl Estimate {
         let is_blurry = undecided > MAX_UNDECIDED * count(&first, |value| value > 0.1);
         add_half(&mut person, size.0, first, [0..size.0, 0..size.1]);
         let person = Map::new(size, person);
+        let verdict = if count(&person, |value| value > 0.5) == 0.0 {
+            Verdict::Nobody
+        } else if is_blurry {
+            Verdict::Blurry
+        } else {
+            Verdict::Clear
+        };
         Ok(Self {
             denoised: convolved(stacked(&colors), NOISE_BLUR),
-            is_uncertain: is_blurry || count(&person, |value| value > 0.5) == 0.0,
+            verdict,
             colors,
             person,
         })
     }
 
-    /// Whether the model has found nobody, or no clear outline.
+    /// Whether the model has found people, and their outline.
     #[must_use]
-    pub fn is_uncertain(&self) -> bool {
-        self.is_uncertain
+    pub fn verdict(&self) -> Verdict {
+        self.verdict
     }
 }
 

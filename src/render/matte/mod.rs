@@ -15,7 +15,7 @@ use shaders::cpu::{Axis, Row};
 use shaders::programs::composite::cpu::pack;
 use shaders::simd;
 
-pub use self::estimate::Estimate;
+pub use self::estimate::{Estimate, Verdict};
 use self::map::{Map, stacked, stretch};
 use crate::RenderError;
 use crate::cpu::frames::{Bitmap, rgba};

@@ -47,7 +47,7 @@ fn alpha_follows_the_true_edge_and_has_no_spill() {
     let rgb = scene(300.0);
     for (frame, max_spill) in [(i420_from_rgba(&rgb).to_nv12().unwrap(), 45.0), (rgb, 20.0)] {
         let estimate = estimate(&frame, 1.0);
-        assert!(!estimate.is_uncertain());
+        assert_eq!(estimate.verdict(), Verdict::Clear);
         let cutout = cut_out(&frame, &estimate, &[]).unwrap();
         let (mut wrong, mut edge, mut spill) = (0.0, 0.0, 0.0);
         for (x, y) in (0..SIZE.1).flat_map(|y| (0..SIZE.0).map(move |x| (x, y))) {
@@ -86,9 +86,9 @@ fn previous_frames_fill_a_dropout_but_leave_no_trail() {
 
 #[test]
 fn nobody_and_a_hesitant_model_are_uncertain() {
-    assert!(estimate(&scene(-500.0), 1.0).is_uncertain());
-    assert!(estimate(&scene(300.0), 0.8).is_uncertain());
-    assert!(estimate(&scene(300.0), f32::NAN).is_uncertain());
+    assert_eq!(estimate(&scene(-500.0), 1.0).verdict(), Verdict::Nobody);
+    assert_eq!(estimate(&scene(300.0), 0.8).verdict(), Verdict::Blurry);
+    assert_eq!(estimate(&scene(300.0), f32::NAN).verdict(), Verdict::Nobody);
 }
 
 #[test]

@@ -54,7 +54,9 @@ pub(super) fn late_warnings(warnings: &[Warning]) -> Result<(), Failure> {
                 WarningCode::parse(&warning.code),
                 Some(
                     WarningCode::SourceDamaged
+                        | WarningCode::ImageIncomplete
                         | WarningCode::BackgroundUncertain
+                        | WarningCode::PersonNotFound
                         | WarningCode::DuckIneffective
                         | WarningCode::LoudnessNotReached
                 )

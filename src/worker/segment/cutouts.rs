@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::model::Digest;
 
 use crate::media::Frame;
-use crate::render::matte::{Estimate, cut_out};
+use crate::render::matte::{Estimate, Verdict, cut_out};
 use crate::render::{Picture, RenderError, Stage};
 use crate::scene::{Content, Layer, Scene};
 
@@ -23,8 +23,8 @@ pub(super) struct Cutouts {
     stills: BTreeMap<u64, Frame>,
     /// The stills that the current output frame has used.
     used_stills: BTreeSet<u64>,
-    /// Whether the model is uncertain about each current frame and still.
-    verdicts: BTreeMap<Content, bool>,
+    /// Of each current frame and still.
+    verdicts: BTreeMap<Content, Verdict>,
 }
 
 impl Cutouts {
@@ -50,7 +50,7 @@ impl Cutouts {
     }
 
     /// `None`: the current frame does not draw its cutout.
-    pub(super) fn is_uncertain(&self, content: Content) -> Option<bool> {
+    pub(super) fn verdict(&self, content: Content) -> Option<Verdict> {
         self.verdicts.get(&content).copied()
     }
 
@@ -105,7 +105,7 @@ impl Cutouts {
             .map(|earlier| &self.estimates[&earlier])
             .collect();
         let cutout = cut_out(&frame, &estimate, &previous)?;
-        self.verdicts.insert(content, estimate.is_uncertain());
+        self.verdicts.insert(content, estimate.verdict());
         self.estimates.insert(content, estimate);
         self.videos.insert(content, cutout.clone());
         Ok(cutout)
@@ -123,7 +123,7 @@ impl Cutouts {
                 let estimate = Estimate::new(&picture.frame, &mut *infer)?;
                 self.stills
                     .insert(picture.id, cut_out(&picture.frame, &estimate, &[])?);
-                self.verdicts.insert(content, estimate.is_uncertain());
+                self.verdicts.insert(content, estimate.verdict());
             }
             self.used_stills.insert(picture.id);
             picture.frame = self.stills[&picture.id].clone();
@@ -151,26 +151,29 @@ pub(super) struct Verdicts(BTreeMap<usize, Tally>);
 struct Tally {
     frames: u64,
     uncertain: u64,
+    has_people: bool,
     /// The first and the last uncertain output frame.
     range: Option<(u64, u64)>,
 }
 
 impl Verdicts {
-    pub(super) fn add(&mut self, element: usize, frame: u64, is_uncertain: bool) {
+    pub(super) fn add(&mut self, element: usize, frame: u64, verdict: Verdict) {
         let tally = self.0.entry(element).or_default();
         tally.frames += 1;
-        if is_uncertain {
+        tally.has_people |= verdict != Verdict::Nobody;
+        if verdict != Verdict::Clear {
             tally.uncertain += 1;
             tally.range.get_or_insert((frame, frame)).1 = frame;
         }
     }
 
-    /// The elements whose frames were mostly uncertain, each with the first and last such frame.
-    pub(super) fn uncertain(self) -> impl Iterator<Item = (usize, (u64, u64))> {
+    /// The elements whose frames were mostly uncertain, each with the first and last such frame, and whether any
+    /// frame had people.
+    pub(super) fn uncertain(self) -> impl Iterator<Item = (usize, (u64, u64), bool)> {
         let mostly = self
             .0
             .into_iter()
             .filter(|(_, tally)| 2 * tally.uncertain > tally.frames);
-        mostly.filter_map(|(element, tally)| Some((element, tally.range?)))
+        mostly.filter_map(|(element, tally)| Some((element, tally.range?, tally.has_people)))
     }
 }

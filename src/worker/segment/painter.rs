@@ -12,7 +12,7 @@ use cluster::model::{Failure, FrameIndex};
 use super::cutouts::{Cutouts, Verdicts};
 use super::decoders::{Decoders, Use};
 use crate::composition::time::MediaTime;
-use crate::damage::Damage;
+use crate::damage::{BACKGROUND, Damage};
 use crate::failure;
 use crate::media::{Frame, MediaError, cpu_time};
 use crate::memory::Budget;
@@ -110,9 +110,12 @@ impl<'a> Painter<'a> {
 
     /// What was damaged, or had no clear matte, since this was asked last.
     pub(super) fn take_damage(&mut self) -> Damage {
-        for (element, (first, last)) in std::mem::take(&mut self.verdicts).uncertain() {
-            self.damage
-                .add_uncertain(element, self.nanos(first), self.nanos(last + 1));
+        for (element, (first, last), has_people) in std::mem::take(&mut self.verdicts).uncertain() {
+            let (from, to) = (self.nanos(first), self.nanos(last + 1));
+            self.damage.add_uncertain(element, from, to);
+            if !has_people {
+                self.damage.add_nobody(element, from, to);
+            }
         }
         std::mem::take(&mut self.damage)
     }
@@ -286,9 +289,9 @@ impl<'a> Painter<'a> {
         }
         for (layer, element) in shown.all_layers() {
             if let Some(element) = element.filter(|_| layer.removes_background)
-                && let Some(is_uncertain) = self.cutouts.is_uncertain(layer.content)
+                && let Some(verdict) = self.cutouts.verdict(layer.content)
             {
-                self.verdicts.add(element, frame.0, is_uncertain);
+                self.verdicts.add(element, frame.0, verdict);
             }
         }
     }
@@ -457,7 +460,8 @@ impl<'a> Painter<'a> {
             Content::Still { source } => self.stage.is_damaged(source),
             Content::Text { .. } | Content::Shape | Content::Scene { .. } => false,
         };
-        self.damaged.extend(element.filter(|_| is_damaged));
+        self.damaged
+            .extend(is_damaged.then_some(element.unwrap_or(BACKGROUND)));
         if matches!(layer.content, Content::Video { .. }) {
             self.decoded.insert(layer.content, reader);
         }

@@ -212,10 +212,10 @@ async fn a_task_returns_a_png_or_a_webm_with_alpha_and_audio() -> Result<()> {
     );
     assert!(list(&api.get("/v1/renders").await?.body["data"]).is_empty());
 
-    let warning = &task("nobody.mp4").await?["warnings"][0];
+    let error = &task("nobody.mp4").await?["error"];
     ensure!(
-        warning["code"] == "background_uncertain" && warning["path"] == "source_url",
-        "{warning}"
+        error["code"] == "person_not_found" && error["details"][0]["path"] == "source_url",
+        "{error}"
     );
     let preview = behind(&origin.url("nobody.mp4"));
     assert_eq!(

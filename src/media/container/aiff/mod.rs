@@ -1,7 +1,7 @@
 //! AIFF and AIFF-C files.
 
 use super::chain::Link;
-use super::wav::{blocks, end_of_samples, track};
+use super::wav::{blocks, end_of_samples, missing_blocks, track};
 use super::{AudioFormat, Codec, Container, Contents, Finding, Input, PcmFormat};
 use crate::MediaError;
 
@@ -61,15 +61,16 @@ pub(super) fn read(input: &mut Input, origin: u64) -> Result<Link, MediaError> {
         block_align: u32::try_from(block).unwrap_or(0),
         block_samples: u32::try_from(samples).unwrap_or(0),
     };
-    let contents = Contents {
+    let mut contents = Contents {
         container: Container::Aiff,
         tracks: vec![track(codec, Vec::new(), format, packets, 0)],
-        findings: if end > length {
-            vec![Finding::Truncated]
-        } else {
-            Vec::new()
-        },
+        findings: Vec::new(),
     };
+    if end > length {
+        let missing = missing_blocks(&contents.tracks[0], end.saturating_sub(start));
+        contents.findings.push(Finding::Truncated);
+        contents.findings.extend(missing);
+    }
     Ok((contents, next))
 }
 

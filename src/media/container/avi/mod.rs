@@ -50,6 +50,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
                 {
                     if body + size > length {
                         findings.push(Finding::Truncated);
+                        findings.extend(streams.iter().find_map(Stream::missing));
                         break;
                     }
                     stream.chunk(name, body, size)?;

@@ -8,6 +8,7 @@ use super::super::{
 use super::sound;
 use crate::MediaError;
 use crate::bitstream::{self, Entry};
+use crate::container::Finding;
 
 /// A stream while its chunks are gathered.
 pub(super) struct Stream {
@@ -20,6 +21,8 @@ pub(super) struct Stream {
     rate: (u32, u32),
     /// Frames or samples before the first one.
     start: u32,
+    /// The frames or samples that its header states.
+    length: u32,
     sample_size: u32,
     wave: Option<WaveFormat>,
     chunks: Vec<Extent>,
@@ -60,6 +63,7 @@ impl Stream {
             is_enabled: u32_at(header, 8)? & 1 == 0,
             rate: (u32_at(header, 24)?.max(1), u32_at(header, 20)?.max(1)),
             start: u32_at(header, 28).unwrap_or(0),
+            length: u32_at(header, 32).unwrap_or(0),
             sample_size: u32_at(header, 44).unwrap_or(0),
             wave: None,
             chunks: Vec::new(),
@@ -122,6 +126,22 @@ impl Stream {
             size: u32::try_from(size).unwrap_or(0),
         });
         Ok(())
+    }
+
+    /// What a video lacks of the frames that its header states.
+    pub(super) fn missing(&self) -> Option<Finding> {
+        /// What FFmpeg states in a pipe.
+        const UNKNOWN: u32 = 1 << 30;
+        let frames = i64::from(self.length) - i64::try_from(self.chunks.len()).ok()?;
+        let clock = Clock {
+            ticks: self.rate.0.into(),
+            seconds: self.rate.1.into(),
+        };
+        let is_stated = self.kind == TrackKind::Video && self.length < UNKNOWN;
+        (is_stated && frames > 0).then(|| Finding::Missing {
+            track: None,
+            nanos: clock.nanos(frames),
+        })
     }
 
     /// The track.

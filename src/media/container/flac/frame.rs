@@ -127,6 +127,17 @@ fn coded_number(bytes: &[u8]) -> Option<(u64, usize)> {
 }
 
 /// Polynomial x⁸ + x² + x + 1.
+/// Whether the last frame of a file ends with its CRC-16. An `ID3v1` tag may follow it.
+pub(super) fn is_whole(bytes: &[u8]) -> bool {
+    let untagged = bytes
+        .split_last_chunk::<128>()
+        .filter(|(_, tag)| tag.starts_with(b"TAG"));
+    let frame = untagged.map_or(bytes, |(frame, _)| frame);
+    let shift = |sum: u16, _| sum << 1 ^ if sum & 0x8000 == 0 { 0 } else { 0x8005 };
+    let add = |sum: u16, byte: &u8| (0..8).fold(sum ^ u16::from(*byte) << 8, shift);
+    frame.iter().fold(0, add) == 0
+}
+
 fn crc8(bytes: &[u8]) -> u8 {
     bytes.iter().fold(0, |sum, byte| {
         (0..8).fold(sum ^ byte, |sum: u8, _| {

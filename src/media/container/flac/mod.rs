@@ -53,6 +53,15 @@ pub(super) fn read(input: &mut Input, start: u64) -> Result<Link, MediaError> {
     let declared = i64::try_from(info.samples).unwrap_or(0);
     if declared > 0 && decoded < declared {
         findings.push(Finding::Truncated);
+        // A stream copy of an excerpt keeps the STREAMINFO of the whole.
+        if let Some(last) = packets.last().filter(|_| next.is_none())
+            && !frame::is_whole(input.available(last.offset, last.size.into())?)
+        {
+            findings.push(Finding::Missing {
+                track: None,
+                nanos: super::Clock::hertz(info.rate).nanos(declared - decoded),
+            });
+        }
     }
     let tail = u64::try_from(decoded - declared).unwrap_or(0);
     let format = AudioFormat {

@@ -9,7 +9,7 @@ mod entry;
 mod lengths;
 
 use blocks::Blocks;
-use ebml::{child, children, header, text, unsigned};
+use ebml::{child, children, float, header, text, unsigned};
 use entry::Entry;
 
 use super::{Clock, Container, Contents, Finding, Input, MAX_TRACKS};
@@ -63,6 +63,7 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     let mut reading = Reading {
         blocks: Blocks::default(),
         clock: Clock::hertz(1000),
+        duration: None,
         keeps_delay: false,
         has_tracks: false,
         ordered: None,
@@ -86,6 +87,11 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     let mut tracks = reading.blocks.finish();
     if let Some(ordered) = &reading.ordered {
         chapters::apply(ordered, &mut tracks);
+    } else if let Some(ticks) = reading.duration
+        && reading.findings.contains(&Finding::Truncated)
+    {
+        let missing = Finding::short_of(reading.clock.nanos(ticks), &tracks);
+        reading.findings.extend(missing);
     }
     Ok(Contents {
         container: Container::Matroska,
@@ -97,6 +103,8 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
 struct Reading {
     blocks: Blocks,
     clock: Clock,
+    /// The ticks that the segment states.
+    duration: Option<i64>,
     /// Times of blocks do not hold the codec's delay, although RFC 9559 §5.1.4.1.25 has them.
     keeps_delay: bool,
     has_tracks: bool,
@@ -148,6 +156,9 @@ impl Reading {
                 seconds: scale,
             };
         }
+        #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
+        let whole = |ticks: f64| ticks as i64;
+        self.duration = child(body, 0x4489).and_then(float).map(whole);
         self.keeps_delay = child(body, 0x4d80).and_then(text).is_some_and(keeps_delay);
     }
 

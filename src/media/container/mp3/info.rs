@@ -18,6 +18,16 @@ pub(super) fn read(header: &Header, frame: &[u8]) -> Option<Option<(u64, u64)>> 
     Some(extension(tag))
 }
 
+/// The number of audio frames that `frame` states.
+pub(super) fn frames(header: &Header, frame: &[u8]) -> Option<u32> {
+    let count = match frame.get(4 + header.side()..)? {
+        _ if frame.get(36..40) == Some(b"VBRI") => frame.get(50..)?,
+        tag if tag.get(7)? & 1 == 1 => tag.get(8..)?,
+        _ => return None,
+    };
+    count.first_chunk().copied().map(u32::from_be_bytes)
+}
+
 fn extension(tag: &[u8]) -> Option<(u64, u64)> {
     let flags = *tag.get(7)?;
     // Frames, bytes, table of contents, quality: each there if its flag is.

@@ -40,6 +40,7 @@ fn read_link(input: &mut Input, start: u64, end: u64) -> Result<Link, MediaError
     let mut findings = Vec::new();
     let head = input.available(at, 4096)?;
     let declared = info::read(&first, head);
+    let stated = declared.and_then(|_| info::frames(&first, head));
     if declared.is_some() {
         at += u64::from(first.size);
     }
@@ -81,6 +82,11 @@ fn read_link(input: &mut Input, start: u64, end: u64) -> Result<Link, MediaError
         let whole = at + u64::from(header.size) <= end;
         if !whole {
             findings.push(Finding::Truncated);
+            let samples = i64::from(stated.unwrap_or(0)) * i64::from(first.samples) - time;
+            findings.extend((samples > 0).then(|| Finding::Missing {
+                track: None,
+                nanos: super::Clock::hertz(first.rate).nanos(samples),
+            }));
             break;
         }
         if packets.len() >= MAX_PACKETS {

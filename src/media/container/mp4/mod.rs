@@ -91,6 +91,15 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
     }
     if lost > 0 || walk.is_cut {
         findings.push(Finding::Truncated);
+        if walk.fragments.is_empty() {
+            findings.extend(traced.iter().enumerate().filter_map(|(index, one)| {
+                let (track, nanos) = (Some(index), one.missing());
+                (nanos > 0).then_some(Finding::Missing { track, nanos })
+            }));
+        } else if let Some(ticks) = fragmented_duration(&moov) {
+            let tracks = traced.iter().map(|one| &one.track);
+            findings.extend(Finding::short_of(movie.nanos(ticks), tracks));
+        }
     }
     Ok(Contents {
         container: Container::Mp4,
@@ -175,6 +184,23 @@ fn movie_clock(moov: &[u8]) -> Clock {
         fields.u32()
     });
     Clock::hertz(scale.filter(|&scale| scale > 0).unwrap_or(1000))
+}
+
+/// The movie's ticks with all its fragments, if it states them.
+fn fragmented_duration(moov: &[u8]) -> Option<i64> {
+    let extended = find(moov, b"mvex").and_then(|mvex| find(mvex, b"mehd"));
+    let mut fields = Fields::new(extended.or_else(|| find(moov, b"mvhd"))?);
+    let (version, _) = fields.full()?;
+    if extended.is_none() {
+        fields.sized(version)?;
+        fields.sized(version)?;
+        fields.skip(4)?;
+    }
+    // All bits are set if it is unknown.
+    let ticks = fields
+        .sized(version)
+        .filter(|ticks| *ticks != u64::from(u32::MAX))?;
+    i64::try_from(ticks).ok()
 }
 
 /// Adds the fragments, up to a concatenated file that does not continue their times. Returns that file's offset.

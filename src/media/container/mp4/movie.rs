@@ -16,6 +16,27 @@ pub(super) struct Traced {
     pub(super) group: u16,
     /// Tracks that this one uses as chapter titles or pictures.
     pub(super) chapters: Vec<u32>,
+    /// The ticks that its sample table lists, within the file or not.
+    stated: i64,
+}
+
+impl Traced {
+    /// The nanoseconds of its sample table that its edit list plays, but its packets lack.
+    pub(super) fn missing(&self) -> i64 {
+        let Track { clock, edits, .. } = &self.track;
+        let present = self.track.packets.iter().map(|one| i64::from(one.duration));
+        let (from, to) = (clock.nanos(present.sum()), clock.nanos(self.stated));
+        let played = |edit: &Edit| {
+            let start = clock.nanos(edit.media_time?);
+            let ticks = edit.duration.and_then(|ticks| i64::try_from(ticks).ok());
+            let end = ticks.map_or(to, |ticks| start.saturating_add(edit.clock.nanos(ticks)));
+            Some(end.min(to).saturating_sub(start.max(from)).max(0))
+        };
+        match edits {
+            Some(edits) => edits.iter().filter_map(played).fold(0, i64::saturating_add),
+            None => to.saturating_sub(from),
+        }
+    }
 }
 
 /// Reads a `trak`. `None` where it lacks what every track has.
@@ -70,6 +91,7 @@ pub(super) fn read(
             })
             .unwrap_or_default(),
         frames,
+        stated: samples::duration(stbl),
         track: Track {
             id: u64::from(header.id),
             kind,

@@ -283,6 +283,14 @@ pub(super) fn packets(
     Ok(packets)
 }
 
+/// The ticks of all samples of a sample table.
+pub(super) fn duration(stbl: &[u8]) -> i64 {
+    let table = find(stbl, b"stts").and_then(|body| body.get(8..));
+    let mut fields = Fields::new(table.unwrap_or_default());
+    let run = || Some(i64::from(fields.u32()?).saturating_mul(fields.u32()?.into()));
+    std::iter::from_fn(run).fold(0, i64::saturating_add)
+}
+
 /// Appends a packet unless there are too many.
 pub(super) fn push(packets: &mut Vec<Packet>, packet: Packet) -> Result<(), MediaError> {
     if packets.len() >= MAX_PACKETS {

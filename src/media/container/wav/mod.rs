@@ -105,7 +105,7 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
         }
         _ => 0,
     };
-    let contents = Contents {
+    let mut contents = Contents {
         container: Container::Wav,
         tracks: vec![track(codec, config, described, packets, tail)],
         findings: Vec::from_iter(
@@ -114,7 +114,22 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
                 .or(further_data(input, end)?),
         ),
     };
+    // Some writers overstate only the `data` chunk.
+    let stated = u32_at(input.available(offset + 4, 4)?, 0).map_or(0, u64::from);
+    if is_cut && next.is_none() && offset + 8 + stated > length {
+        let missing = missing_blocks(&contents.tracks[0], size);
+        contents.findings.extend(missing);
+    }
     Ok((contents, next))
+}
+
+/// What a `track` of equal blocks lacks of the `stated` bytes.
+pub(super) fn missing_blocks(track: &Track, stated: u64) -> Option<Finding> {
+    /// Streaming writers state this much or more.
+    const UNKNOWN: u64 = 0x7f00_0000;
+    let first = track.packets.first().filter(|_| stated < UNKNOWN)?;
+    let ticks = (stated * u64::from(first.duration)).checked_div(first.size.into())?;
+    Finding::short_of(track.clock.nanos(i64::try_from(ticks).ok()?), [track])
 }
 
 /// Where the samples end, at most at `limit`. A streaming writer may declare only its first buffer, so they continue unless

@@ -75,6 +75,8 @@ impl Timeline {
                     let used = Used::new(self, element, clip, info, &path);
                     warnings.extend(used.pictures());
                     warnings.extend(used.sound());
+                    warnings.extend(self.incomplete_source(element, clip, info));
+                    warnings.extend(self.undecodable_audio(element, clip, info));
                     warnings.extend(info.notices.iter().filter_map(|one| used.notice(one)));
                 }
                 None => warnings.extend(info.notices.iter().map(|one| one.warning(&path))),
@@ -305,7 +307,9 @@ impl<'a> Used<'a> {
                     | WarningCode::ToneMapped
             )
         );
-        if is_of_pictures && !self.is_video() {
+        // `Timeline::incomplete_source` judges these.
+        let is_missing = notice.code == WarningCode::SourceIncomplete.as_str();
+        if is_missing || is_of_pictures && !self.is_video() {
             return None;
         }
         // No notice where the client chose a track or the element is silent.

@@ -105,7 +105,7 @@ impl Cuts {
 }
 
 /// The source time that `keep` or `remove` cut out.
-fn listed_holes(clip: &Clip) -> Vec<Span> {
+pub(crate) fn listed_holes(clip: &Clip) -> Vec<Span> {
     let ranges = clip.keep.as_ref().unwrap_or(&clip.remove).iter();
     let listed = ranges
         .map(|&SourceRange { start, end }| (start, end))

@@ -72,6 +72,12 @@ impl Notice {
         Self::of(WarningCode::TracksIgnored, message)
     }
 
+    /// The notice of a truncated file whose `track` lacks these nanoseconds of its stated length.
+    pub fn missing(track: usize, from: i64, to: i64) -> Self {
+        let message = format!("track {track} ends before the length that the container states");
+        Self::of(WarningCode::SourceIncomplete, message).between(from, to)
+    }
+
     /// The warning at `path`, without times. A code from another build passes through.
     pub(crate) fn warning(&self, path: &str) -> Warning {
         Warning::new(path, &self.code, &self.message)
@@ -145,6 +151,14 @@ impl MediaInfo {
     /// Whether it has no pixels of its own and is drawn at any size.
     pub fn is_vector(&self) -> bool {
         self.container == "svg"
+    }
+
+    /// The nanoseconds that a track lacks, by its [`Notice::missing`].
+    pub(crate) fn missing(&self, track: usize) -> Option<(i64, i64)> {
+        self.notices.iter().find_map(|notice| {
+            let is_of_track = |&(from, to): &_| *notice == Notice::missing(track, from, to);
+            notice.span.filter(is_of_track)
+        })
     }
 
     /// The sound track that an element plays.

@@ -130,7 +130,7 @@ impl Recording {
             && contents
                 .findings
                 .iter()
-                .all(|finding| is_streamed && *finding == Finding::Truncated);
+                .all(|finding| is_streamed && finding.is_truncation());
         if is_plain && matches!(codec, Codec::Pcm(_) | Codec::ALaw | Codec::MuLaw) {
             let header = usize::try_from(first.offset)
                 .ok()
@@ -150,11 +150,7 @@ pub(super) fn is_file(audio: &[u8]) -> bool {
     let consists_of_frames = |contents: container::Contents| {
         let packets = contents.tracks.iter().flat_map(|track| &track.packets);
         let bytes: usize = packets.map(|packet| packet.size as usize).sum();
-        bytes > audio.len() / 2
-            && contents
-                .findings
-                .iter()
-                .all(|finding| *finding == Finding::Truncated)
+        bytes > audio.len() / 2 && contents.findings.iter().all(Finding::is_truncation)
     };
     SIGNATURES
         .iter()
