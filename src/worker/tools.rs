@@ -359,6 +359,15 @@ pub(super) fn text_warnings(
     for (element, style, written, notices) in texts.chain(captions) {
         for (word, notice) in notices {
             let (field, code, message) = match notice {
+                TextNotice::FontNotInstalled(wanted) => (
+                    "font_family",
+                    WarningCode::FontNotInstalled,
+                    format!(
+                        "font family `{wanted}` is not installed. Run `framelane fonts install` to \
+                         download the standard families, add a font file with `framelane fonts \
+                         add`, set `font_url`, or name a fallback: `{wanted}, sans-serif`"
+                    ),
+                ),
                 TextNotice::FontSubstituted { wanted, used } => (
                     "font_family",
                     WarningCode::FontSubstituted,
@@ -388,10 +397,18 @@ pub(super) fn text_warnings(
                      font's COLR version"
                         .to_owned(),
                 ),
+                TextNotice::MissingGlyph(character) if character.is_alphanumeric() => (
+                    written,
+                    WarningCode::GlyphUnavailable,
+                    format!(
+                        "no font has a glyph for `{character}`, so it is drawn as a box; add a \
+                         font that covers it with `framelane fonts add`, and name it in `font_family`"
+                    ),
+                ),
                 TextNotice::MissingGlyph(character) => (
                     written,
                     WarningCode::MissingGlyph,
-                    format!("no font has a glyph for `{character}`; a placeholder box is drawn"),
+                    format!("no font has a glyph for `{character}`; it is left out"),
                 ),
             };
             // What is wrong with all captions of a file is said once.
@@ -402,9 +419,18 @@ pub(super) fn text_warnings(
                     Some(word) => format!("{}.{list}[{word}].style.font_family", element.path()),
                     None => timeline.composition.field_path(element, field),
                 };
-                // So is what is wrong with a font that many texts inherit.
-                if reported.insert((path.clone(), message.clone())) {
-                    warnings.push(Warning::of(path, code, message));
+                let mut warning = Warning::of(path, code, message);
+                // The path of an inherited font does not tell the judge whether a text with it is shown.
+                if timeline.output_frames(element).is_none() {
+                    warning.demote();
+                }
+                // What is wrong with a font that many texts inherit is said once too.
+                if reported.insert((
+                    warning.path.clone(),
+                    warning.code.clone(),
+                    warning.message.clone(),
+                )) {
+                    warnings.push(warning);
                 }
             }
         }

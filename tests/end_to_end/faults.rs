@@ -188,15 +188,18 @@ async fn a_corrupt_stream_never_takes_the_node_down() -> Result<()> {
 }
 
 #[tokio::test]
-async fn an_unknown_font_family_renders_in_inter_with_a_warning() -> Result<()> {
+async fn an_allowed_unknown_font_family_renders_with_a_warning() -> Result<()> {
     let _turn = shared_turn().await?;
     let node = node().start().await?;
     let api = node.api()?;
     let mut composition = chaos::compositions::plain("substituted");
     composition["elements"][0]["font_family"] = json!("No Such Family");
+    composition["allow"] = json!(["font_not_installed"]);
     let id = api.submit(&composition).await?;
     let render = api.completed(&id, TIMEOUT).await?;
-    let warned = render["warnings"].to_string().contains("font_substituted");
+    let warned = render["warnings"]
+        .to_string()
+        .contains("font_not_installed");
     ensure!(warned, "no warning in {}", render["warnings"]);
     Ok(())
 }

@@ -84,10 +84,10 @@ async fn families_of_the_operator_and_of_clients_are_drawn() -> Result<()> {
     let id = api
         .submit(&title(&json!({"font_family": "Nowhere Sans"})))
         .await?;
-    let warnings = api.completed(&id, TIMEOUT).await?["warnings"].to_string();
+    let error = api.terminal(&id, TIMEOUT).await?["error"].to_string();
     ensure!(
-        warnings.contains("font_substituted") && warnings.contains("framelane fonts add"),
-        "{warnings}"
+        error.contains("font_not_installed") && error.contains("framelane fonts add"),
+        "{error}"
     );
     let broken = json!({"font_url": origin.url("cut.woff2")});
     let id = api.submit(&title(&broken)).await?;

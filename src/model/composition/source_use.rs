@@ -55,18 +55,26 @@ impl SourceUse {
 }
 
 impl Composition {
-    /// The installed font families that its visible texts ask for.
+    /// The font families that its visible texts may be drawn in.
     pub fn font_families(&self) -> std::collections::BTreeSet<String> {
-        let mut families = std::collections::BTreeSet::new();
+        let mut lists = Vec::new();
         for element in self.elements.iter().filter(|element| element.is_visible()) {
             if let ElementKind::Text(text) = &element.kind {
                 let style = &text.style;
-                families.extend(style.font_url.is_none().then(|| style.font_family.clone()));
+                lists.extend(style.font_url.is_none().then_some(&style.font_family));
                 let words = style.words.iter();
-                families.extend(words.filter_map(|word| word.style.font_family.clone()));
+                lists.extend(words.filter_map(|word| word.style.font_family.as_ref()));
             }
         }
-        families
+        let names = lists.into_iter().flat_map(|list| super::family_names(list));
+        // `Archivo Black` is a family, and `Montserrat Black` a face of one.
+        let readings = names.flat_map(|name| {
+            [
+                Some(name),
+                super::FaceName::parse(name).map(|face| face.family),
+            ]
+        });
+        readings.flatten().map(str::to_owned).collect()
     }
 
     /// The names of the codecs that its output may need an encoder for.

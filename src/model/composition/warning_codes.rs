@@ -271,10 +271,10 @@ warning_codes! {
 
     "Text" {
         FontSubstituted = "font_substituted", Warning,
-            cause: "A text's or SVG's family is not installed, or `font_url` lacks letters; a fallback is used",
+            cause: "A [substitute](operations/fonts.md#names) is used for a well-known family or for that of an SVG, or `font_url` lacks letters",
             remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or use `font_url`";
         MissingGlyph = "missing_glyph", Warning,
-            cause: "No font has a character; it is drawn as □",
+            cause: "No font has a symbol, which is left out, or a character of an SVG",
             remedy: "Use a font that covers it";
         UnknownAnimationPreset = "unknown_animation_preset", Warning,
             cause: "`word_animation` overrides `animation_preset`; in the `hosted` dialect, also an unknown preset",

@@ -23,10 +23,10 @@ mod words;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use fonts::Fonts;
 pub use fonts::{
     FaceInfo, FontFiles, FontPlaces, LARGEST_FONT, Library, bundled_faces, fonts_digest, is_font,
 };
+use fonts::{Fonts, Found, Resolved};
 use framelane_types::Digest;
 use glyph_cache::GlyphCache;
 use layout::{Block, Glyph};
@@ -98,14 +98,16 @@ pub struct Drawing<'a> {
 /// What a client should know about how its text is drawn.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub enum TextNotice {
-    /// The family is not there; another is used. A `font_substituted` warning.
+    /// No family of the list is installed, and none is known to be similar. A `font_not_installed` failure.
+    FontNotInstalled(String),
+    /// The family is not there; a similar one is used. A `font_substituted` warning.
     FontSubstituted {
         /// What was asked for.
         wanted: String,
         /// What is used.
         used: String,
     },
-    /// No font has this character; a box is drawn. A `missing_glyph` warning.
+    /// No font has this character. A letter or digit is drawn as a box, and any other is left out.
     MissingGlyph(char),
     /// The first letter or digit that the font of `font_url` lacks. A `font_substituted` warning.
     NotInFontUrl(char),
@@ -169,8 +171,11 @@ impl TextEngine {
         let text = style.caption().text;
         let spans = Spans::new(fonts, style, &text);
         let missing = layout::missing(fonts, plans, style, &text, &spans);
-        let lacking = fonts.first_lacking(spans.choices.wanted(), &spans.in_main_family(&text));
-        let mut notices = font_notices(fonts, &style.font_family, style.font_url.as_deref(), style);
+        let own = spans.in_main_family(&text);
+        let lacking = fonts.first_lacking(spans.choices.wanted(), &own);
+        let font = fonts.resolve(&style.font_family, style.font_url.as_deref());
+        let is_drawn = style.counter.is_some() || !own.trim().is_empty();
+        let mut notices = font_notices(fonts, (&style.font_family, &font), style, is_drawn);
         notices.extend(lacking.map(TextNotice::NotInFontUrl));
         notices.extend(missing.into_iter().map(TextNotice::MissingGlyph));
         notices
@@ -181,9 +186,11 @@ impl TextEngine {
     pub fn word_notices(&self, style: &TextStyle) -> Vec<(usize, TextNotice)> {
         let mut state = self.state();
         let mut notices = Vec::new();
+        let drawn = style.styled_ranges().len();
         for (index, word) in style.words.iter().enumerate() {
             if let Some(family) = &word.style.font_family {
-                let own = font_notices(&mut state.fonts, family, None, style);
+                let font = state.fonts.resolve(family, None);
+                let own = font_notices(&mut state.fonts, (family, &font), style, index < drawn);
                 notices.extend(own.into_iter().map(|notice| (index, notice)));
             }
         }
@@ -303,16 +310,14 @@ impl TextMeasure for TextEngine {
     fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
         let State { fonts, plans, .. } = &mut *self.state();
         // The family that is used is called by what is in its file, if the composition brings it along.
-        let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
         let mut meant = TextStyle {
-            font_family: fonts.name(family).to_owned(),
+            font_family: fonts.canonical_name(&style.font_family, style.font_url.as_deref()),
             font_url: None,
             ..style.clone()
         };
         for word in &mut meant.words {
             if let Some(family) = &mut word.style.font_family {
-                let (used, _) = fonts.resolve(family, None);
-                fonts.name(used).clone_into(family);
+                *family = fonts.canonical_name(family, None);
             }
         }
         let text = serde_json::to_vec(&meant).expect("strings and numbers always serialise");
@@ -350,16 +355,19 @@ impl TextMeasure for TextEngine {
 /// The notices about one font, in the weight and slant of `style`.
 fn font_notices(
     fonts: &mut Fonts,
-    family: &str,
-    url: Option<&str>,
+    (wanted, font): (&str, &Resolved),
     style: &TextStyle,
+    is_drawn: bool,
 ) -> Vec<TextNotice> {
-    let (used, found) = fonts.resolve(family, url);
-    let substituted = (!found).then(|| TextNotice::FontSubstituted {
-        wanted: family.to_owned(),
-        used: fonts.name(used).to_owned(),
-    });
-    let face = fonts.cut(used, style.weight(), style.is_italic());
+    let substituted = match font.found {
+        Found::Named => None,
+        Found::Nothing if is_drawn => Some(TextNotice::FontNotInstalled(wanted.to_owned())),
+        Found::Nothing | Found::Substitute => Some(TextNotice::FontSubstituted {
+            wanted: wanted.to_owned(),
+            used: fonts.name(font.family).to_owned(),
+        }),
+    };
+    let face = fonts.cut(font.family, style.weight(), style.is_italic());
     let is_svg = face.is_some_and(|face| colr::is_svg_only(fonts.font(face.font)));
     substituted
         .into_iter()

@@ -1,7 +1,7 @@
 //! Characters to glyphs: a paragraph is split where its direction, script or font changes, after its directions are
 //! known, and each piece is shaped whole.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use harfrust::{Buffer, Direction, Feature, Script, ShapeOptions, ShapePlan, ShaperFont, Tag};
@@ -9,11 +9,11 @@ use unicode_bidi::{BidiInfo, Level};
 use unicode_script::UnicodeScript;
 use unicode_segmentation::UnicodeSegmentation;
 
-use super::fonts::{Choices, Cut, FontId, Fonts, is_ignorable};
+use super::fonts::{Choices, Cut, FamilyId, FontId, Fonts, is_ignorable};
 use super::spans::Span;
 use framelane_model::composition::{TextDirection, TextStyle};
 
-/// Stands for a character that no font has.
+/// Stands for a letter or digit that no font has.
 const MISSING: char = '\u{25A1}';
 /// Ends a line that is broken at a soft hyphen; the second where a font lacks the first.
 const HYPHENS: [char; 2] = ['\u{2010}', '-'];
@@ -66,6 +66,8 @@ pub(super) struct Paragraph<'a> {
     is_tabular: bool,
     /// Characters that no font has.
     pub(super) missing: Vec<char>,
+    /// The first byte of each of them.
+    left_out: BTreeSet<usize>,
 }
 
 impl<'a> Paragraph<'a> {
@@ -93,6 +95,7 @@ impl<'a> Paragraph<'a> {
             tabs: HashMap::new(),
             spacing: super::layout::narrow(style.tracking / style.font_size),
             missing: Vec::new(),
+            left_out: BTreeSet::new(),
         };
         paragraph.split(fonts, choices, style, span);
         let pieces = paragraph.pieces.iter();
@@ -135,16 +138,8 @@ impl<'a> Paragraph<'a> {
                 .and_then(|word| word.choices.as_ref())
                 .unwrap_or(choices);
             let found = fonts.family_with(choices, cluster);
+            let found = found.or_else(|| self.leave_out_missing(fonts, choices, range.clone()));
             let is_missing = found.is_none();
-            if is_missing {
-                let mut characters = cluster.chars();
-                let missing = characters.find(|c| {
-                    fonts
-                        .family_with(choices, c.encode_utf8(&mut [0; 4]))
-                        .is_none()
-                });
-                self.missing.extend(missing);
-            }
             let found =
                 found.or_else(|| fonts.family_with(choices, MISSING.encode_utf8(&mut [0; 4])));
             let scale = word.map_or(1.0, |word| word.scale);
@@ -177,6 +172,33 @@ impl<'a> Paragraph<'a> {
         }
     }
 
+    /// Notes the characters of a cluster that no font has. Returns the family for the others, unless a letter or digit is
+    /// missing.
+    fn leave_out_missing(
+        &mut self,
+        fonts: &mut Fonts,
+        choices: &Choices,
+        cluster: Range<usize>,
+    ) -> Option<FamilyId> {
+        let mut others = String::new();
+        let mut lacks_letter = false;
+        for (offset, character) in self.text[cluster.clone()].char_indices() {
+            if fonts
+                .family_with(choices, character.encode_utf8(&mut [0; 4]))
+                .is_some()
+            {
+                others.push(character);
+            } else {
+                lacks_letter |= character.is_alphanumeric();
+                self.missing.push(character);
+                self.left_out.insert(cluster.start + offset);
+            }
+        }
+        fonts
+            .family_with(choices, &others)
+            .filter(|_| !lacks_letter)
+    }
+
     /// Shapes the part `range` of `piece`. `is_broken`: a line ends there at a soft hyphen, which is then seen.
     fn shape(
         &self,
@@ -204,6 +226,7 @@ impl<'a> Paragraph<'a> {
                     SOFT_HYPHEN if is_hyphen => (hyphen(&face), before),
                     '\t' => (' ', at),
                     control if control.is_control() => (NOTHING, at),
+                    _ if self.left_out.contains(&at) => (NOTHING, at),
                     other => (other, at),
                 };
                 buffer.push(character.into(), number(at));

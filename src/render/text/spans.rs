@@ -78,15 +78,19 @@ pub(super) struct Spans {
 impl Spans {
     /// `text` is that of the style's caption.
     pub(super) fn new(fonts: &mut Fonts, style: &TextStyle, text: &str) -> Self {
-        let (family, _) = fonts.resolve(&style.font_family, style.font_url.as_deref());
-        let cut = fonts.cut(family, style.weight(), style.is_italic());
+        let font = fonts.resolve(&style.font_family, style.font_url.as_deref());
+        let cut = fonts.cut(font.family, style.weight(), style.is_italic());
         let strut = InlineBox::new(fonts, cut, style.font_size, style.leading);
-        let choices = fonts.choices(family, style.han_forms(text));
+        let forms = style.han_forms(text);
+        let choices = fonts.choices(&font, forms);
         let mut words = Vec::new();
         for (range, word) in style.styled_ranges().into_iter().zip(&style.words) {
             let own = &word.style;
-            let own_family = own.font_family.as_ref();
-            let own_family = own_family.map(|name| fonts.resolve(name, None).0);
+            let own_font = own
+                .font_family
+                .as_ref()
+                .map(|name| fonts.resolve(name, None));
+            let own_family = own_font.as_ref().map(|font| font.family);
             let weight = own.font_weight.unwrap_or(style.weight());
             let weight = if own.bold { weight.max(BOLD) } else { weight };
             let is_italic = style.is_italic() || own.italic;
@@ -95,7 +99,7 @@ impl Spans {
             let inline = InlineBox::new(fonts, cut, size, style.leading);
             words.push(Span {
                 range,
-                choices: own_family.map(|family| choices.starting_with(family)),
+                choices: own_font.map(|font| fonts.choices(&font, forms)),
                 weight,
                 is_italic,
                 scale: inline.size / strut.size,

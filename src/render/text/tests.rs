@@ -4,6 +4,7 @@ mod balance;
 mod chromium;
 mod files;
 mod font_url;
+mod names;
 mod scripts;
 mod word_fonts;
 

@@ -132,7 +132,7 @@ async fn a_font_on_one_of_two_nodes_is_drawn_or_warned_about() -> Result<()> {
     let (server, with) = tokio::try_join!(server.start(), with.start())?;
     let keys = Keys::new(&server.api()?).await?;
     let client = keys.client("reference").await?;
-    let title = json!({"width": 160, "height": 90, "frame_rate": 10, "elements": [
+    let title = json!({"width": 160, "height": 90, "frame_rate": 10, "allow": ["font_not_installed"], "elements": [
         {"type": "text", "text": "Brand", "font_family": "Quicksand", "duration": 1},
     ]});
     let (drawn, _) = render(&client, &title).await?;
@@ -162,7 +162,7 @@ async fn a_font_on_one_of_two_nodes_is_drawn_or_warned_about() -> Result<()> {
     drain(keys.admin(), &with).await?;
     let (substituted, _) = render(&client, &title).await?;
     assert_ne!(substituted.file, drawn.file);
-    assert_eq!(substituted.warnings[0]["code"], "font_substituted");
+    assert_eq!(substituted.warnings[0]["code"], "font_not_installed");
     assert_ne!(preview(&client, &title, 0.0).await?, frame);
     let [with_font, warned] = [drawn, substituted].map(|expected| {
         outputs

@@ -72,7 +72,8 @@ object! {
         /// time, and follow its position, trim, cuts, speed and loops. Words that are cut disappear. A caption file
         /// defaults to the only clip with cuts, if `remove_silence` alone makes them; `""` follows none.
         follow: String, optional = Synonym { kind: CLIP_ID, spelling: "", meaning: None };
-        /// Font family name. An unknown family falls back to Inter, with a `font_substituted` warning.
+        /// Font family, a face such as `Montserrat-Bold`, or a CSS list such as `Lato, sans-serif`. If none of them is installed,
+        /// the render fails with `font_not_installed`.
         font_family: String, or "\"Inter\"" = NAME;
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.
         font_url: String, optional = MEDIA_URL;

@@ -5,6 +5,7 @@ mod bundled;
 mod bundled_files;
 mod file;
 mod library;
+mod names;
 mod svg;
 mod unpack;
 
@@ -21,12 +22,13 @@ pub(super) use file::Font;
 use file::{Bytes, describe};
 use library::LazyFile;
 pub use library::{FontPlaces, Library, is_font};
+pub(super) use names::{Found, Resolved};
 pub use unpack::LARGEST as LARGEST_FONT;
 use unpack::unpacked;
 
 use crate::RenderError;
 
-/// What unknown families are replaced by.
+/// What `sans-serif` means, and what unknown families are replaced by.
 pub(super) const DEFAULT_FAMILY: &str = "Inter";
 /// Draws pictures, not outlines.
 const EMOJI_FAMILY: &str = "Noto Color Emoji";
@@ -110,14 +112,6 @@ impl Choices {
     pub(super) fn wanted(&self) -> FamilyId {
         self.wanted
     }
-
-    /// The same fallbacks after another first family.
-    pub(super) fn starting_with(&self, wanted: FamilyId) -> Self {
-        Self {
-            wanted,
-            others: self.others.clone(),
-        }
-    }
 }
 
 /// A family, by its place among the known ones.
@@ -143,6 +137,16 @@ struct Family {
     faces: Vec<Face>,
     /// Whether a composition may name it.
     is_named: bool,
+    /// The face that it stands for, if it has none of its own.
+    pin: Option<Pin>,
+}
+
+/// A family in the style that a name such as `Montserrat-Bold` ends with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Pin {
+    family: FamilyId,
+    weight: u16,
+    is_italic: bool,
 }
 
 #[derive(Clone)]
@@ -200,6 +204,7 @@ impl Fonts {
                 name: info.family.clone(),
                 faces: Vec::new(),
                 is_named: true,
+                pin: None,
             });
             self.by_name.insert(key(&info.family), family);
             family
@@ -253,6 +258,7 @@ impl Fonts {
             name: name.clone(),
             faces: faces.collect(),
             is_named: false,
+            pin: None,
         });
         self.by_name.insert(key(&name), family);
         Ok(name)
@@ -265,23 +271,20 @@ impl Fonts {
         }
     }
 
-    /// The family meant by a style; false when it had to be replaced.
-    pub(super) fn resolve(&self, family: &str, url: Option<&str>) -> (FamilyId, bool) {
-        if let Some(bound) = url.and_then(|url| self.by_url.get(url)) {
-            return (*bound, true);
-        }
-        match self.find(family) {
-            Some(found) => (found, url.is_none()),
-            None => (self.find(DEFAULT_FAMILY).unwrap_or(FamilyId(0)), false),
-        }
-    }
-
     fn find(&self, name: &str) -> Option<FamilyId> {
         self.by_name.get(&key(name)).copied()
     }
 
     /// `family` in a weight and slant, as near as its faces come to them.
     pub(super) fn cut(&mut self, family: FamilyId, weight: u16, italic: bool) -> Option<Cut> {
+        if let Some(pin) = self.families[family.0].pin {
+            let weight = if weight >= BOLD {
+                weight.max(pin.weight)
+            } else {
+                pin.weight
+            };
+            return self.cut(pin.family, weight, italic || pin.is_italic);
+        }
         let is_emoji = self.name(family) == EMOJI_FAMILY;
         let faces = self.families[family.0].faces.iter().enumerate();
         let (index, face) = faces.min_by_key(|(_, face)| {
@@ -324,16 +327,16 @@ impl Fonts {
         &self.opened[font.0]
     }
 
-    /// Where the characters of a text in `family` are looked for. Without `forms`, Han characters have the simplified ones.
-    pub(super) fn choices(&self, family: FamilyId, forms: Option<HanForms>) -> Choices {
+    /// Where the characters of a text in `font` are looked for. Without `forms`, Han characters have the simplified ones.
+    pub(super) fn choices(&self, font: &Resolved, forms: Option<HanForms>) -> Choices {
         let region = forms.unwrap_or(HanForms::Simplified).suffix();
         let fallbacks = FALLBACKS.iter().filter_map(|name| match *name {
             EAST_ASIAN => self.find(&format!("{EAST_ASIAN} {region}")),
             name => self.find(name),
         });
         Choices {
-            wanted: family,
-            others: fallbacks.collect(),
+            wanted: font.family,
+            others: font.later.iter().copied().chain(fallbacks).collect(),
         }
     }
 
@@ -351,7 +354,8 @@ impl Fonts {
 
     /// The first letter or digit of `text` that `family` lacks, if it came from a `font_url`.
     pub(super) fn first_lacking(&mut self, family: FamilyId, text: &str) -> Option<char> {
-        if self.families[family.0].is_named {
+        let Family { is_named, pin, .. } = &self.families[family.0];
+        if *is_named || pin.is_some() {
             return None;
         }
         let mut letters = text

@@ -65,7 +65,8 @@ impl<W: Fn(WarningCode, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
     fn select_fallback(&self, character: char, font: &Font, _: &[FontKey]) -> Option<FontKey> {
         let fonts = &mut self.engine.state().fonts;
         let text = character.to_string();
-        let choices = fonts.choices(fonts.find(DEFAULT_FAMILY)?, super::HanForms::of_text(&text));
+        let default = fonts.resolve(DEFAULT_FAMILY, None);
+        let choices = fonts.choices(&default, super::HanForms::of_text(&text));
         let family = fonts.family_with(&choices, &text);
         if family.is_none() {
             let message =

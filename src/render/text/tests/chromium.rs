@@ -29,8 +29,8 @@ struct Line {
 /// Left and right edges of what begins at each character, line by line.
 fn edges(text: &str, style: &TextStyle, width: f64) -> Vec<BTreeMap<usize, (f64, f64)>> {
     let (mut fonts, mut plans) = (Fonts::new(&FontFiles::default()), Plans::new());
-    let (family, _) = fonts.resolve(&style.font_family, None);
-    let choices = fonts.choices(family, None);
+    let font = fonts.resolve(&style.font_family, None);
+    let choices = fonts.choices(&font, None);
     let paragraph = shape::Paragraph::new(
         &mut fonts,
         &mut plans,

@@ -65,10 +65,7 @@ fn without_fonts_of_the_machine_the_bundled_ones_serve() {
         assert_eq!(engine.notices(&in_family("Inter")), []);
         assert_eq!(
             engine.notices(&in_family("Roboto")),
-            [TextNotice::FontSubstituted {
-                wanted: "Roboto".to_owned(),
-                used: "Inter".to_owned()
-            }]
+            [TextNotice::FontNotInstalled("Roboto".to_owned())]
         );
     }
 }

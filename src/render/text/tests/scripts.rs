@@ -80,8 +80,8 @@ fn lines_break_between_words_also_where_no_space_parts_them() {
 fn lines_of(text: &str, width: f64) -> Vec<String> {
     let (mut fonts, mut plans) = (Fonts::new(&FontFiles::default()), Plans::new());
     let style = style(text);
-    let (family, _) = fonts.resolve(&style.font_family, None);
-    let choices = fonts.choices(family, None);
+    let font = fonts.resolve(&style.font_family, None);
+    let choices = fonts.choices(&font, None);
     let mut lines = Vec::new();
     for (_, text) in lines::paragraphs(text) {
         let paragraph = shape::Paragraph::new(

@@ -64,10 +64,7 @@ fn sizes_share_a_baseline_and_grow_only_their_lines() {
 fn a_word_has_its_own_font_notices_and_digest() {
     let engine = TextEngine::new();
     let with = |own: Value| styled("a b", "b", &own);
-    let notice = TextNotice::FontSubstituted {
-        wanted: "Comic Sans".to_owned(),
-        used: "Inter".to_owned(),
-    };
+    let notice = TextNotice::FontNotInstalled("Comic Sans".to_owned());
     let unknown = with(json!({"font_family": "Comic Sans"}));
     assert_eq!(engine.word_notices(&unknown), [(0, notice)]);
     let digest = |style: &TextStyle| engine.measure(style, 400.0).digest;
