@@ -33,9 +33,9 @@ pub(super) struct SpeakCall {
     /// A spoken replacement, such as `St.=Street`. Repeatable.
     #[arg(long, value_name = "PHRASE=SPOKEN")]
     pronounce: Vec<String>,
-    /// Parse Markdown, SSML, pauses, labels and directions, instead of reading them.
-    #[arg(long)]
-    markup: bool,
+    /// Parse all Markdown, labels and directions too, instead of reading them. `--markup=false` reads the text literally.
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    markup: Option<bool>,
     #[command(flatten)]
     flags: ApiFlags,
 }
@@ -69,9 +69,8 @@ pub(super) fn run(call: &SpeakCall) -> anyhow::Result<ExitCode> {
         "text": text.trim_start_matches('\u{feff}'), "voice": call.voice, "provider": call.provider, "rate": call.rate,
         "pronunciations": pronunciations,
     });
-    // A stated `false` would silence a warning.
-    if call.markup {
-        body["markup"] = true.into();
+    if let Some(markup) = call.markup {
+        body["markup"] = markup.into();
     }
     call.flags.run(SpeechUse::ALL, async |api| {
         let done = task::run(api, "speak", &body).await?;

@@ -13,7 +13,7 @@ pub fn utterances(bytes: &[u8]) {
             voice: None,
             rate: 1.0,
             pronunciations: BTreeMap::from([("a b".to_owned(), "c".to_owned())]),
-            markup: true,
+            markup: Some(true),
         };
         let mut shown = Vec::new();
         for request in utterance.requests() {

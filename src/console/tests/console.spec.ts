@@ -149,7 +149,7 @@ test("settings that differ between coordinators are named on every page", async 
 
 test("the render table fits a laptop and a phone", async ({ page, request, server }) => {
   const long = "long ".repeat(40).trim();
-  await finished(request, { ...title({ font_family: "Absent" }), metadata: { note: long }, output_filename: long });
+  await finished(request, { ...title({ font_family: "Helvetica" }), metadata: { note: long }, output_filename: long });
   await post(request, `${server.admin}/admin/v1/nodes/${server.node}/drain`);
   await post(request, "/v1/renders", title());
   await page.goto(`${server.console}#/renders`);

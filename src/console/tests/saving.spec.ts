@@ -153,7 +153,7 @@ test("a table with a row per item fills a list, or is grouped into a batch", asy
 });
 
 test("Recent has renders and closed batches, with warnings and downloads", async ({ page, request }) => {
-  const unknownFont = { font_family: "Absent Sans", duration: 0.2 };
+  const unknownFont = { font_family: "Helvetica", duration: 0.2 };
   const { warnings } = await finished(request, { ...title(unknownFont), output_filename: "single" });
   await finished(request, { ...title(unknownFont), metadata: { playground: "draft" } });
   const dialog = page.getByRole("dialog");

@@ -307,8 +307,8 @@ warning_codes! {
             cause: "The speech differs widely from `script`, or a [`phrase`](elements/late-values.md#phrases) matches only approximately",
             remedy: "Correct the [script](speech.md#captions-from-a-script)";
         SpeechUnreadable = "speech_unreadable", Warning,
-            cause: "The [voice](voices.md) cannot read some words, or SSML",
-            remedy: "Use `pronunciations`, or a voice of their language";
+            cause: "The text has no letter or digit, or a local [voice](voices.md) reads its SSML literally",
+            remedy: "Write the text in words, or set `markup` to `true`";
         WordTimesEstimated = "word_times_estimated", Warning,
             cause: "A provider gave no word times, and its node could not transcribe the audio",
             remedy: "Pull a [Whisper model](models.md) there";
@@ -325,7 +325,7 @@ warning_codes! {
             cause: "A preview estimates the length of speech that is not synthesised yet",
             remedy: "Render once, or run a task with the same options";
         SpeechIncomplete = "speech_incomplete", Warning,
-            cause: "A provider's audio [lacks a part of the text](voices.md#incomplete-speech)",
+            cause: "The transcript of a provider's audio [lacks a part of the text](voices.md#incomplete-speech)",
             remedy: "Split or reword the text";
         SpeechMispronounced = "speech_mispronounced", Warning,
             cause: "A local voice's [phonemes](voices.md#phonemes) are probably wrong",

@@ -30,8 +30,12 @@ fn validated(speech: &Value) -> Result<Vec<Warning>, Vec<Violation>> {
 
 /// What a voice gets, with the milliseconds of its pauses in braces.
 fn sent(text: &str, provider: &str) -> String {
+    sent_for(&utterance(text, provider))
+}
+
+fn sent_for(utterance: &Utterance) -> String {
     let mut sent = String::new();
-    for mut request in utterance(text, provider).requests() {
+    for mut request in utterance.requests() {
         for pause in request.pauses.iter().rev() {
             request
                 .spoken
@@ -71,7 +75,8 @@ fn markup_is_shown_spoken_or_left_out() {
         let found = match key {
             "text" | "prose" => {
                 text = expected.to_owned();
-                let warnings = validated(&json!({"text": text})).unwrap();
+                let body = json!({"dialect": "hosted", "elements": [{"type": "audio", "speech": {"text": text}}]});
+                let (_, warnings) = validate(&Json::new(body), &Limits::default()).unwrap();
                 if warnings
                     .iter()
                     .any(|warning| warning.code == "markup_ignored")
@@ -100,6 +105,57 @@ fn markup_is_shown_spoken_or_left_out() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn emphasis_ssml_and_pauses_are_parsed_by_default() {
+    let read = |dialect: &str, speech: Value| {
+        let body = json!({"dialect": dialect, "elements": [{"type": "audio", "speech": speech}]});
+        let (composition, warnings) = validate(&Json::new(body), &Limits::default()).unwrap();
+        let sent = sent_for(composition.utterances().next().unwrap().1);
+        (
+            sent,
+            warnings.iter().any(|one| one.code == "markup_ignored"),
+        )
+    };
+    for (text, expected, warns) in [
+        ("A **big**, *new* <b>sale</b>.", "A big, new sale.", false),
+        ("***Sale*** and **Host:**Hi", "Sale and Host:Hi", false),
+        (r#"One. <break time="1s"/> Two."#, "One. {1000}Two.", false),
+        ("One. [pause] Two.", "One. {700}Two.", false),
+        (
+            "<speak>It&#39;s <sub alias='web'>WWW</sub> &amp; more</speak>",
+            "It's web & more",
+            false,
+        ),
+        ("2 * 3 < 7", "2 * 3 < 7", false),
+        (
+            "**Go**: 2*3*4, press <Enter>",
+            "Go: 2*3*4, press <Enter>",
+            false,
+        ),
+        (
+            "HOST: [sighs] Now ~~cheap~~ **free**",
+            "HOST: [sighs] Now ~~cheap~~ free",
+            true,
+        ),
+        ("[sighs] Well (pause) go", "[sighs] Well (pause) go", true),
+        (
+            "Type `[pause]` or <volume>",
+            "Type `[pause]` or <volume>",
+            true,
+        ),
+    ] {
+        assert_eq!(
+            read("native", json!({"text": text})),
+            (expected.to_owned(), warns)
+        );
+        let literal = read("native", json!({"text": text, "markup": false}));
+        assert_eq!(literal, (text.to_owned(), false));
+        assert_eq!(read("hosted", json!({"text": text})).0, text);
+    }
+    let provider = json!({"text": "**One** [pause] two", "provider": "cloud"});
+    assert_eq!(read("native", provider).0, "One [pause] two");
 }
 
 #[test]
@@ -173,14 +229,14 @@ proptest! {
     #[test]
     fn plain_prose_is_unchanged(text in PROSE, provider in "local|cloud") {
         let parsed = utterance(&text, &provider);
-        let literal = Utterance { markup: false, ..parsed.clone() };
+        let literal = Utterance { markup: Some(false), ..parsed.clone() };
         prop_assert_eq!(parsed.requests(), literal.requests());
         prop_assert!(!Script::parse(&text).has_markup());
     }
 
     #[test]
-    fn every_shown_word_has_a_time_in_order(text in MARKUP, transcript in "((one|two|twelve|1|2|1212|host|sighs) ){0,20}") {
-        let utterance = utterance(&text, "cloud");
+    fn every_shown_word_has_a_time_in_order(text in MARKUP, is_stated: bool, transcript in "((one|two|twelve|1|2|1212|host|sighs) ){0,20}") {
+        let utterance = Utterance { markup: is_stated.then_some(true), ..utterance(&text, "cloud") };
         let shown = utterance.reading().text;
         for request in utterance.requests() {
             let words = timed(&request);

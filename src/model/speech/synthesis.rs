@@ -168,11 +168,12 @@ impl Utterance {
 
     /// Its text as captions show it, and its markup.
     pub(crate) fn reading(&self) -> Reading {
-        if self.markup {
-            Script::parse(&self.text).for_voice()
-        } else {
-            Reading::literal(&self.text)
-        }
+        let parsed = match self.markup {
+            Some(true) => Some(Script::parse(&self.text).for_voice()),
+            Some(false) => None,
+            None => Script::parse(&self.text).by_default(),
+        };
+        parsed.unwrap_or_else(|| Reading::literal(&self.text))
     }
 
     /// The seconds of the pauses that its markup asks of a local voice.

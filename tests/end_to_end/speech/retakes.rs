@@ -85,13 +85,14 @@ async fn jobs_share_one_retake_and_all_warn_if_it_does_not_help() -> Result<()> 
             provider.account().accepted.clear();
             let speech = json!({"text": text, "provider": NAME});
             // Two concurrent jobs, like the rows of a batch, and then a cache hit.
-            let mut tasks = try_join_all((0..2).map(|_| spoken(&api, &speech))).await?;
-            tasks.push(spoken(&api, &speech).await?);
+            let allowed = json!({"text": text, "provider": NAME, "allow": ["speech_truncated"]});
+            let mut tasks = try_join_all((0..2).map(|_| spoken(&api, &allowed))).await?;
+            tasks.push(spoken(&api, &allowed).await?);
             for task in tasks {
                 assert_eq!(seconds(&api, &task).await?, case.seconds, "{name}");
                 let mut warnings = list(&task["warnings"]).iter();
                 match (
-                    warnings.find(|warning| warning["code"] == "speech_incomplete"),
+                    warnings.find(|warning| warning["code"] == "speech_truncated"),
                     &case.warning,
                 ) {
                     (Some(found), Some(expected)) if found.to_string().contains(expected) => {}
@@ -103,8 +104,10 @@ async fn jobs_share_one_retake_and_all_warn_if_it_does_not_help() -> Result<()> 
                 let composition = json!({"width": 64, "height": 64, "elements": [{"type": "audio", "speech": speech}]});
                 assert_eq!(
                     preview_warnings(&api, &composition).await?,
-                    ["speech_incomplete"]
+                    ["speech_truncated"]
                 );
+                let failed = spoken(&api, &speech).await?;
+                assert_eq!(failed["error"]["code"], "speech_truncated", "{name}");
             }
             usage += (case.billed * text.len()) as u64;
             assert_eq!(

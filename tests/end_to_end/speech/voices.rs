@@ -61,7 +61,9 @@ async fn markup_is_not_shown_and_its_pauses_are_kept() -> Result<()> {
         (1900..2700).contains(&(time(3, "start") - time(2, "end"))),
         "{transcript}"
     );
-    let literal = spoken(&api, &json!({"text": "**Go**"})).await?;
+    let parsed = spoken(&api, &json!({"text": "**Go**"})).await?;
+    assert_eq!(words(&api, &parsed).await?["text"], "Go");
+    let literal = spoken(&api, &json!({"text": "[whispers] Go"})).await?;
     assert_eq!(warning_codes(&literal), ["markup_ignored"]);
     Ok(())
 }
@@ -102,7 +104,14 @@ async fn captions_equal_the_text_and_unreadable_text_is_reported() -> Result<()>
         "{transcript}"
     );
 
-    for text in ["Hello 東京", "🎉", "<break/>"] {
+    let unspoken = spoken(&api, &json!({"text": "Hello Дмитрий"})).await?;
+    assert_eq!(unspoken["error"]["code"], "words_unspoken", "{unspoken}");
+    let allowed = json!({"text": "Hello 東京", "allow": ["words_unspoken"]});
+    assert_eq!(
+        warning_codes(&spoken(&api, &allowed).await?),
+        ["words_unspoken"]
+    );
+    for text in ["🎉", "<break/>"] {
         assert_eq!(
             warning_codes(&spoken(&api, &json!({"text": text, "markup": false})).await?),
             ["speech_unreadable"]

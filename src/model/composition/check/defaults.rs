@@ -33,6 +33,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
     let mut previous = BTreeMap::new();
     let canvas = (composition.width, composition.height);
     let locale = composition.locale.as_deref().and_then(parse_locale);
+    let is_hosted = composition.is_hosted();
     let case_locale = locale.clone().filter(has_case_rules);
     for index in 0..composition.elements.len() {
         let element = &composition.elements[index];
@@ -104,7 +105,7 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
             ElementKind::Image(image) if image.look.follows_face && !stated.has("fit") => {
                 image.fit = Fit::Cover;
             }
-            ElementKind::Audio(audio) => of_audio(audio),
+            ElementKind::Audio(audio) => of_audio(audio, is_hosted),
             ElementKind::Shape(shape) => of_shape(shape),
             _ => {}
         }
@@ -251,10 +252,13 @@ fn of_counter(counter: &mut Counter, locale: Option<&str>) {
     }
 }
 
-fn of_audio(audio: &mut Audio) {
-    let Some(speech) = &audio.speech else {
+fn of_audio(audio: &mut Audio, is_hosted: bool) {
+    let Some(speech) = &mut audio.speech else {
         return;
     };
+    if is_hosted {
+        speech.markup.get_or_insert(false);
+    }
     audio.source_url = speech.url();
     if !speech.has_words() {
         // Its source is a moment of silence, so that other elements can still refer to it.

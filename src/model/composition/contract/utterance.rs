@@ -24,8 +24,9 @@ object! {
         /// Up to 100 spoken replacements of whole words or phrases, such as `{"St.": "Street"}`. They are case-sensitive, and
         /// empty ones are ignored. Captions keep the text's spelling.
         pronunciations: BTreeMap<String, String>, or "{}" = PRONUNCIATIONS;
-        /// Parses Markdown, SSML, pauses, labels and directions in `text`, instead of reading and showing them.
-        markup: bool, or "false" = Bool;
+        /// `true` parses Markdown, SSML, pauses, labels and directions in `text`, and `false` reads and shows it literally. By
+        /// default, only emphasis, SSML, pauses and entities are parsed.
+        markup: bool, optional = Bool;
     }
 
     /// A request to synthesise speech.

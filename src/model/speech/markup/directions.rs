@@ -59,6 +59,16 @@ pub(super) fn claim(document: &mut Document) {
     }
 }
 
+/// Claims only the pauses in square brackets.
+pub(super) fn claim_pauses(document: &mut Document) {
+    let text = document.unclaimed();
+    for found in BRACKETS.find_iter(&text) {
+        if let Some(millis) = pause(&text[found.start() + 1..found.end() - 1]) {
+            document.claim(found.range(), Kind::Pause(Some(millis)));
+        }
+    }
+}
+
 fn of_brackets(before: &str, content: &str, after: &str) -> Option<Kind> {
     if let Some(millis) = pause(content) {
         return Some(Kind::Pause(Some(millis)));

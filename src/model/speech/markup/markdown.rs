@@ -35,7 +35,12 @@ pub(super) fn read(source: &str) -> Document {
     for (event, range) in Parser::new_ext(&masked, options).into_offset_iter() {
         reader.event(event, range);
     }
-    let mut document = reader.document;
+    claim_bold(&mut reader.document);
+    reader.document
+}
+
+/// Claims the marks of bold text that Markdown has left.
+pub(super) fn claim_bold(document: &mut Document) {
     let text = document.unclaimed();
     for bold in BOLD.find_iter(&text) {
         let before = text[..bold.start()].trim_end_matches('*');
@@ -44,12 +49,23 @@ pub(super) fn read(source: &str) -> Document {
             document.claim(bold.end() - 2..bold.end(), Kind::Formatting(""));
         }
     }
-    document
+}
+
+/// The delimiter of an element that is `written` after `before`, if it is ordinary text: `2*3*4`, `2**3**4`,
+/// `f**k this s**t` and `~5~`.
+pub(super) fn literal_delimiter(tag: &Tag<'_>, before: &str, written: &str) -> &'static str {
+    match tag {
+        Tag::Emphasis if is_attached(before) => "*",
+        Tag::Strong if before.ends_with(char::is_numeric) => "**",
+        Tag::Strong if is_attached(before) && written.contains(' ') => "**",
+        Tag::Strikethrough if !written.starts_with("~~") => "~",
+        _ => "",
+    }
 }
 
 /// Hides what Markdown would misread, and keeps the offsets: SSML is no HTML block, `[Host]: Hi` no link definition,
 /// `[sighs](softly)` no link, and `>5` no quote.
-fn masked(source: &str) -> String {
+pub(super) fn masked(source: &str) -> String {
     let mask = |found: &Captures<'_>| match found.name("link") {
         Some(link) => link.as_str().to_owned(),
         None => found[0].replace(['<', '>', ':', '('], "%"),
@@ -153,14 +169,7 @@ impl<'a> Reader<'a> {
     fn start(&mut self, tag: Tag<'a>, range: Range<usize>) {
         let written = &self.source[range.clone()];
         let before = &self.source[..range.start];
-        // As in `2*3*4`, `2**3**4`, `f**k this s**t` and `~5~`.
-        let literal = match tag {
-            Tag::Emphasis if is_attached(before) => "*",
-            Tag::Strong if before.ends_with(char::is_numeric) => "**",
-            Tag::Strong if is_attached(before) && written.contains(' ') => "**",
-            Tag::Strikethrough if !written.starts_with("~~") => "~",
-            _ => "",
-        };
+        let literal = literal_delimiter(&tag, before, written);
         self.document.push(literal);
         match &tag {
             Tag::Item => {

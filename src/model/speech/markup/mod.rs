@@ -1,7 +1,7 @@
 //! Parses a script with markup into what is shown, what is spoken, and pauses.
 //!
 //! [`markdown`] reduces it to a [`document`] of plain text, in which [`tags`], [`citations`], [`directions`] and [`labels`]
-//! claim ranges. What none of them claims is prose.
+//! claim ranges. What none of them claims is prose. Without the field `markup`, only [`unambiguous`] markup is read.
 
 mod citations;
 mod directions;
@@ -10,6 +10,7 @@ mod labels;
 mod markdown;
 mod reading;
 mod tags;
+mod unambiguous;
 mod vocabulary;
 
 use std::cell::RefCell;
@@ -52,6 +53,8 @@ struct Part {
 pub(crate) struct Script {
     parts: Vec<Part>,
     has_markdown: bool,
+    /// The parts if only unambiguous markup is read. `None`: it has none.
+    unambiguous: Option<Vec<Part>>,
 }
 
 impl Script {
@@ -70,10 +73,15 @@ impl Script {
         citations::claim(&mut document);
         directions::claim(&mut document);
         labels::claim(&mut document);
-        Self {
+        let mut script = Self {
             parts: document.parts(),
             has_markdown: document.has_markdown,
+            unambiguous: None,
+        };
+        if script.has_markup() {
+            script.unambiguous = unambiguous::parts(source);
         }
+        script
     }
 
     /// Whether its literal reading would have marks or directions.
@@ -85,6 +93,11 @@ impl Script {
     /// As a voice reads it.
     pub(crate) fn for_voice(&self) -> Reading {
         Reading::new(&self.parts, |part| self.parts[part].kind == Kind::Optional)
+    }
+
+    /// As a voice reads it by default. `None`: literally.
+    pub(crate) fn by_default(&self) -> Option<Reading> {
+        Some(Reading::new(self.unambiguous.as_ref()?, |_| false))
     }
 
     /// As a person reads it who speaks only the `heard` ones of the parts that may be omitted. They are in order.

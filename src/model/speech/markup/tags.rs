@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Captures, Regex};
 
 use super::directions::{self, LONG_PAUSE, PAUSE, SHORT_PAUSE};
 use super::document::{Document, is_attached, pattern};
@@ -46,9 +46,30 @@ pub(super) fn claim(document: &mut Document) {
             document.claim(found.range(), Kind::Direction);
         }
     }
+    claim_tags(document, |_| true);
+}
+
+/// Claims SSML and HTML emphasis. A bare tag that is never closed, as in `press <volume>`, is prose.
+pub(super) fn claim_unambiguous(document: &mut Document) {
+    const EMPHASIS: [&str; 5] = ["b", "i", "u", "em", "strong"];
+    let text = document.unclaimed();
+    claim_tags(document, |found| {
+        let Some(name) = found.name("name").map(|name| name.as_str()) else {
+            return found.name("seconds").is_some();
+        };
+        let is_bare = found[0].len() == name.len() + 2;
+        let is_known =
+            vocabulary::has("ssml", name) || name.contains(':') || EMPHASIS.contains(&name);
+        vocabulary::has("pauses", name)
+            || found[0].starts_with("<?")
+            || is_known && (!is_bare || text.contains(&format!("</{name}>")))
+    });
+}
+
+fn claim_tags(document: &mut Document, is_wanted: impl Fn(&Captures<'_>) -> bool) {
     let text = document.unclaimed();
     let mut previous = 0..0;
-    for found in TAG.captures_iter(&text) {
+    for found in TAG.captures_iter(&text).filter(is_wanted) {
         let range = found.get_match().range();
         if let Some(seconds) = found.name("seconds") {
             document.claim(range, Kind::Pause(directions::millis(seconds.as_str())));

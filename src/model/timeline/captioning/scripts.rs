@@ -5,7 +5,7 @@ use super::follow::Round;
 use crate::composition::{Element, Text, Warning, WarningCode};
 use crate::speech::markup::{self, Reading, Script};
 use crate::speech::script::{self, Reader};
-use crate::speech::{Span, Speech, TimedWord, Timing, spoken_forms};
+use crate::speech::{Omission, Span, Speech, TimedWord, Timing, spoken_forms};
 use crate::timeline::{ResolveError, Timeline};
 
 /// Of one script. The last one counts the rest.
@@ -122,7 +122,11 @@ impl Timeline {
                 let message = format!(
                     "the provider's audio seems incomplete: {omission}; split or reword the text"
                 );
-                warn("speech.text", WarningCode::SpeechIncomplete, &message);
+                let code = match omission {
+                    Omission::Length(_) | Omission::Times(_) => WarningCode::SpeechTruncated,
+                    Omission::Transcript(_) => WarningCode::SpeechIncomplete,
+                };
+                warn("speech.text", code, &message);
             }
             let scene = self
                 .composition
@@ -135,7 +139,7 @@ impl Timeline {
                 warn("speech.text", WarningCode::Clamped, message);
             }
             if utterance.is_local()
-                && !utterance.markup
+                && utterance.markup == Some(false)
                 && SSML_TAGS.iter().any(|tag| utterance.text.contains(tag))
             {
                 let message = "SSML is read as text; set \"markup\": true, or remove its tags";
@@ -146,7 +150,12 @@ impl Timeline {
                     "the voice cannot read {} word(s), and leaves them out; use pronunciations, or a voice of their language",
                     result.unread
                 );
-                warn("speech.text", WarningCode::SpeechUnreadable, &message);
+                let code = if utterance.has_words() {
+                    WarningCode::WordsUnspoken
+                } else {
+                    WarningCode::SpeechUnreadable
+                };
+                warn("speech.text", code, &message);
             } else if !utterance.has_words() && !utterance.text.trim().is_empty() {
                 warn(
                     "speech.text",

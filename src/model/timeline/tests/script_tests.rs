@@ -4,7 +4,7 @@ use framelane_types::Digest;
 use serde_json::{Value, json};
 
 use crate::composition::{Dialect, Json, Limits, validate};
-use crate::speech::{Speech, Synthesised, Timing};
+use crate::speech::{Chunk, Coverage, Speech, Synthesised, TimedWord, Timing, Transcribed};
 use crate::template::{Missing, Template};
 use crate::timeline::testing::{Lines, sound};
 use crate::timeline::{Source, Timeline};
@@ -162,4 +162,65 @@ fn text_variables_fill_speech_pronunciations_and_scripts() {
         json!({"text": "Hi Niamh", "pronunciations": {"Niamh": "Neev", "id": "Neev"}})
     );
     assert_eq!(elements[1]["script"], "Hi Niamh");
+}
+
+#[test]
+fn missing_words_fail_unless_only_a_transcript_suggests_them() {
+    let text = "Morning comes slowly to this green meadow and a big rabbit wakes up there.";
+    let timed = |count| {
+        let words = text.split(' ').take(count).zip((0..).step_by(400));
+        Vec::from_iter(words.map(|(word, start)| TimedWord::new(word, (start, start + 400))))
+    };
+    // The words that are unread, audible, timed by the provider, and transcribed.
+    for (text, [unread, audible, reported, heard], expected) in [
+        (
+            "Hello Дмитрий",
+            [1, 2, 0, 0],
+            Some(("words_unspoken", true)),
+        ),
+        ("Hello 🎉", [0, 2, 0, 0], None),
+        ("€", [1, 0, 0, 0], Some(("speech_unreadable", false))),
+        (text, [0, 14, 14, 14], None),
+        (text, [0, 2, 0, 0], Some(("speech_truncated", true))),
+        (text, [0, 8, 8, 0], Some(("speech_truncated", true))),
+        (text, [0, 8, 0, 8], Some(("speech_incomplete", false))),
+    ] {
+        let body =
+            json!({"elements": [{"type": "audio", "speech": {"text": text, "provider": "cloud"}}]});
+        let (composition, _) = validate(&parsed(&body), &Limits::default()).unwrap();
+        let span = (0, 400 * i64::try_from(audible).unwrap());
+        let speech = Speech {
+            synthesised: Some(Synthesised {
+                timing: Timing::Reported,
+                words: Vec::new(),
+                unread,
+                misreadings: Vec::new(),
+                coverage: Some(Coverage {
+                    audible: vec![span],
+                    timed: timed(reported),
+                }),
+            }),
+            chunks: vec![Transcribed {
+                chunk: Chunk {
+                    span,
+                    ..Chunk::default()
+                },
+                language: "en".to_owned(),
+                words: timed(heard),
+                omitted_terms: None,
+            }],
+            ..Speech::default()
+        };
+        let sources = vec![Source {
+            digest: Digest([1; 32]),
+            info: sound(6),
+        }];
+        let (timeline, mut warnings) =
+            Timeline::resolve(composition, sources, &[speech], &Lines, &Limits::default()).unwrap();
+        timeline.judge(&mut warnings);
+        let found = warnings
+            .iter()
+            .find(|one| one.path.ends_with(".speech.text"));
+        assert_eq!(found.map(|one| (&*one.code, one.fails)), expected, "{text}");
+    }
 }

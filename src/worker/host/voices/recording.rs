@@ -1,8 +1,10 @@
 //! The audio of one synthesis request. It is stored as a line with the SHA-256 of the rest, a line of JSON, and the audio.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use bytes::Bytes;
 use cluster::model::{Failure, ObjectRef};
-use framelane_model::speech::{Misreading, TimedWord};
+use framelane_model::speech::{Misreading, SynthesisRequest, TimedWord};
 use serde::{Deserialize, Serialize};
 
 use crate::host::{Shared, stages};
@@ -10,6 +12,8 @@ use crate::store::{StoreError, digest};
 
 /// A recording of another version counts as missing.
 const VERSION: u32 = 1;
+/// The seconds for which an incomplete retake is reused. They span a batch, but let a later render call again.
+const INCOMPLETE_SECONDS: u64 = 3600;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Recording {
@@ -34,6 +38,9 @@ pub(super) struct Recording {
     /// Whether it is the result of a retake.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_final: bool,
+    /// The Unix time of that retake.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    retaken_at: Option<u64>,
     #[serde(skip)]
     pub(super) audio: Bytes,
 }
@@ -52,6 +59,7 @@ impl Recording {
             can_transcribe: false,
             partly_timed: Vec::new(),
             is_final: false,
+            retaken_at: None,
             audio,
         }
     }
@@ -60,6 +68,22 @@ impl Recording {
     pub(super) async fn read(shared: &Shared, output: &ObjectRef) -> Result<Self, Failure> {
         let damaged = || stages::lost(&StoreError::Damaged(output.key.clone()));
         Self::from_bytes(&stages::verified(shared, output).await?).ok_or_else(damaged)
+    }
+
+    /// Marks it as the result of a retake.
+    pub(super) fn finalise(&mut self) {
+        self.is_final = true;
+        self.retaken_at = Some(unix_time());
+    }
+
+    /// Whether it is an old retake whose length or word times show that it lacks a part of `request`.
+    pub(super) fn has_expired(&self, request: &SynthesisRequest) -> bool {
+        let age = unix_time().saturating_sub(self.retaken_at.unwrap_or(0));
+        let is_incomplete = || {
+            self.coverage()
+                .is_some_and(|coverage| coverage.omission(request, &[]).is_some())
+        };
+        self.is_final && age > INCOMPLETE_SECONDS && is_incomplete()
     }
 
     /// Its duration in milliseconds; 0 for a WAV file.
@@ -88,6 +112,11 @@ impl Recording {
     }
 }
 
+fn unix_time() -> u64 {
+    let elapsed = SystemTime::now().duration_since(UNIX_EPOCH);
+    elapsed.unwrap_or_default().as_secs()
+}
+
 /// The first line, and what follows it.
 pub(super) fn first_line(bytes: &Bytes) -> Option<(Bytes, Bytes)> {
     let end = bytes.iter().position(|byte| *byte == b'\n')?;
@@ -103,6 +132,36 @@ mod tests {
         r#""unread":0,"job":"","can_transcribe":false}"#,
         "\n\0\n\0\n"
     );
+
+    #[test]
+    fn only_an_incomplete_retake_expires_after_an_hour() {
+        let request = SynthesisRequest {
+            provider: Some("cloud".to_owned()),
+            voice: None,
+            rate: 1.0,
+            written: vec!["morning".to_owned(); 10],
+            spoken: vec!["morning ".to_owned(); 10],
+            pauses: Vec::new(),
+        };
+        for (seconds, age, expected) in [
+            (1, Some(3500), false),
+            (1, Some(3700), true),
+            (1, None, true),
+            (5, Some(3700), false),
+            (5, None, false),
+        ] {
+            let audio = [0, 16, 0, 0].repeat(seconds * 8000);
+            let mut recording = Recording::new("a", Some(16_000), audio.into());
+            assert!(!recording.has_expired(&request));
+            recording.finalise();
+            recording.retaken_at = recording.retaken_at.zip(age).map(|(now, age)| now - age);
+            assert_eq!(
+                recording.has_expired(&request),
+                expected,
+                "{seconds} s, {age:?}"
+            );
+        }
+    }
 
     #[test]
     fn version_1_is_read_and_anything_else_is_missing() {

@@ -1,7 +1,7 @@
 //! The one further call for a text that a provider has not spoken completely.
 //!
 //! It is a task of its own, so it is stored, shared and counted like any other. Its result replaces the cache entry and is
-//! marked as final, whatever the provider responds.
+//! marked as final, whatever the provider responds. If it is still incomplete, it expires.
 
 use cluster::model::{Failure, ObjectRef};
 use framelane_model::speech::SynthesisRequest;
@@ -22,7 +22,7 @@ pub(super) async fn run(
     let mut best = Recording::read(attempt.shared, first).await?;
     best.job.clear();
     // An earlier attempt may have made the call.
-    if !best.is_final && granted.attempt == 1 {
+    if (!best.is_final || best.has_expired(request)) && granted.attempt == 1 {
         match speaker.speak(attempt, request, path).await {
             Ok(second) => {
                 best = std::cmp::max_by_key(best, second, |recording| {
@@ -38,6 +38,6 @@ pub(super) async fn run(
             ),
         }
     }
-    best.is_final = true;
+    best.finalise();
     Ok(best)
 }

@@ -174,7 +174,8 @@ impl AuxiliaryTask for Speak {
     fn parse(&self, attempt: Attempt<'_>, entry: &Bytes) -> Option<Bytes> {
         let mut recording = Recording::from_bytes(entry)?.checked(&self.request).ok()?;
         recording.can_transcribe = attempt.shared.speech.is_some();
-        (self.replaces.is_none() || recording.is_final).then(|| recording.to_bytes())
+        let is_wanted = self.replaces.is_none() || recording.is_final;
+        (is_wanted && !recording.has_expired(&self.request)).then(|| recording.to_bytes())
     }
 
     fn usage(&self) -> Option<(Label, u64)> {
@@ -220,7 +221,8 @@ pub(super) async fn cached(cache: Cache<'_>, request: &SynthesisRequest) -> Opti
         Err(_) => Speaker::LOCAL_ENTRIES.to_owned(),
     };
     let found = entries.read(|name| name.starts_with(&wanted)).await;
-    found
-        .iter()
-        .find_map(|entry| Recording::from_bytes(entry)?.checked(request).ok())
+    let recordings = found.iter().filter_map(Recording::from_bytes);
+    recordings
+        .filter_map(|recording| recording.checked(request).ok())
+        .find(|recording| !recording.has_expired(request))
 }
