@@ -207,7 +207,8 @@ fn pronunciations_win_over_notation() {
 
 #[test]
 fn a_literal_request_keeps_its_released_cache_key() {
-    let utterance: Utterance = example(&json!({"text": "[pause] **Hi**", "provider": "cloud"}));
+    let utterance: Utterance =
+        example(&json!({"text": "[pause] **Hi**", "provider": "cloud", "markup": false}));
     assert_eq!(
         serde_json::to_string(&utterance.requests()).unwrap(),
         r#"[{"provider":"cloud","voice":null,"rate":1.0,"written":["[pause]","**Hi**"],"spoken":["[pause] ","**Hi**"]}]"#

@@ -13,8 +13,25 @@ use crate::timeline::{MediaInfo, Timeline};
 const MAX_MISSING: f64 = 0.5;
 
 impl Timeline {
+    /// The failures of all clips, once the output's window is known.
+    pub(crate) fn losses(&self) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for element in self
+            .composition
+            .elements
+            .iter()
+            .filter(|one| one.is_visible())
+        {
+            if let Some((clip, (_, info))) = element.clip().zip(self.source_of(element.index)) {
+                warnings.extend(self.incomplete_source(element, clip, info));
+                warnings.extend(self.undecodable_audio(element, clip, info));
+            }
+        }
+        warnings
+    }
+
     /// The failure of a clip that would play what its truncated source lacks.
-    pub(super) fn incomplete_source(
+    fn incomplete_source(
         &self,
         element: &Element,
         clip: &Clip,
@@ -48,7 +65,7 @@ impl Timeline {
     }
 
     /// The failure of an audible video whose audio tracks all cannot be decoded.
-    pub(super) fn undecodable_audio(
+    fn undecodable_audio(
         &self,
         element: &Element,
         clip: &Clip,
@@ -133,7 +150,8 @@ impl Timeline {
             self.window().end,
         );
         let common = element.common();
-        let own = common.duration.map(|duration| common.time + duration);
+        let stated = common.duration.filter(|_| common.stated.has("duration"));
+        let own = stated.map(|duration| common.time + duration);
         scenes.chain(output).chain(own).min()
     }
 }

@@ -75,8 +75,6 @@ impl Timeline {
                     let used = Used::new(self, element, clip, info, &path);
                     warnings.extend(used.pictures());
                     warnings.extend(used.sound());
-                    warnings.extend(self.incomplete_source(element, clip, info));
-                    warnings.extend(self.undecodable_audio(element, clip, info));
                     warnings.extend(info.notices.iter().filter_map(|one| used.notice(one)));
                 }
                 None => warnings.extend(info.notices.iter().map(|one| one.warning(&path))),
@@ -307,7 +305,7 @@ impl<'a> Used<'a> {
                     | WarningCode::ToneMapped
             )
         );
-        // `Timeline::incomplete_source` judges these.
+        // `Timeline::losses` judges these.
         let is_missing = notice.code == WarningCode::SourceIncomplete.as_str();
         if is_missing || is_of_pictures && !self.is_video() {
             return None;

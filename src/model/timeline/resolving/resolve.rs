@@ -222,6 +222,7 @@ impl Timeline {
         } else {
             timeline.keep_window()?;
         }
+        warnings.extend(timeline.losses());
         warnings.extend(timeline.clamped_thumbnail());
         Ok((timeline, warnings))
     }

@@ -203,7 +203,10 @@ fn missing_words_fail_unless_only_a_transcript_suggests_them() {
             chunks: vec![Transcribed {
                 chunk: Chunk {
                     span,
-                    ..Chunk::default()
+                    track: 0,
+                    regions: Vec::new(),
+                    language: None,
+                    prompt: String::new(),
                 },
                 language: "en".to_owned(),
                 words: timed(heard),
