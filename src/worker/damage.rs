@@ -255,7 +255,11 @@ mod tests {
         }
         let body = json!({"width": 64, "height": 64, "frame_rate": 30, "elements": elements,
             "background_image_url": "http://a.example/b"});
-        let (composition, _) = validate(&Json::new(body), &Limits::default()).unwrap();
+        let (composition, _) = validate(
+            &Json::parse(body.to_string().as_bytes()).unwrap(),
+            &Limits::default(),
+        )
+        .unwrap();
         let uses = composition.source_urls().into_iter().zip(0..);
         let sources = uses.map(|(used, number)| {
             let is_image = used.kind == SourceKind::Image;

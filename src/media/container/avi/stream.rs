@@ -130,7 +130,7 @@ impl Stream {
 
     /// What a video lacks of the frames that its header states.
     pub(super) fn missing(&self) -> Option<Finding> {
-        /// What FFmpeg states in a pipe.
+        /// What `ffmpeg` states in a pipe.
         const UNKNOWN: u32 = 1 << 30;
         let frames = i64::from(self.length) - i64::try_from(self.chunks.len()).ok()?;
         let clock = Clock {

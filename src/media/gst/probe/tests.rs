@@ -1,4 +1,4 @@
-//! Files from FFmpeg, truncated or only said to be.
+//! Files from `ffmpeg`, truncated or only said to be.
 
 use std::process::Command;
 
@@ -8,7 +8,7 @@ use crate::{MediaEngine as _, MediaInfo};
 const VIDEO: &str = "-f lavfi -i testsrc=s=64x64:r=25:d=6,noise=alls=40:allf=t -pix_fmt yuv420p";
 const AUDIO: &str = "-f lavfi -i anoisesrc=d=6:r=48000:seed=1";
 
-/// The bytes of FFmpeg's output `name`. `-` is a pipe, in which it cannot state a length.
+/// The bytes that `ffmpeg` writes to `name`. `-` is a pipe, in which it cannot state a length.
 fn encoded(options: &str, name: &str) -> Vec<u8> {
     let directory = tempfile::tempdir().unwrap();
     let mut ffmpeg = Command::new("ffmpeg");

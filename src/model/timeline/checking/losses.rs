@@ -1,9 +1,12 @@
 //! Media that an output would show or play, but its source does not give.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, Warning, WarningCode};
+use crate::composition::{
+    Clip, Composition, Element, ElementKind, RelativeDuration, Warning, WarningCode,
+};
 use crate::output::Holds;
 use crate::timeline::evaluating::span::rounding_gap;
 use crate::timeline::resolving::cuts::{Span, listed_holes, without};
@@ -12,9 +15,40 @@ use crate::timeline::{MediaInfo, Timeline};
 /// The seconds of the output that a truncated source may lack.
 const MAX_MISSING: f64 = 0.5;
 
+/// The elements with a stated `duration` by index, and the output as `None`. Each has the ID that it lasts until, if any.
+pub(crate) struct StatedEnds(BTreeMap<Option<usize>, Option<String>>);
+
+impl StatedEnds {
+    /// Those of a composition whose times are not resolved yet.
+    pub(crate) fn of(composition: &Composition) -> Self {
+        let mut ends = BTreeMap::new();
+        let until = composition
+            .relative_end
+            .as_ref()
+            .map(|end| end.until.clone());
+        if composition.duration.is_some() || until.is_some() {
+            ends.insert(None, until);
+        }
+        for element in &composition.elements {
+            let common = element.common();
+            let until = match &common.relative_duration {
+                Some(RelativeDuration::Until(end)) => Some(end.until.clone()),
+                _ => None,
+            };
+            ends.extend(
+                common
+                    .stated
+                    .has("duration")
+                    .then_some((Some(element.index), until)),
+            );
+        }
+        Self(ends)
+    }
+}
+
 impl Timeline {
     /// The failures of all clips, once the output's window is known.
-    pub(crate) fn losses(&self) -> Vec<Warning> {
+    pub(crate) fn losses(&self, stated: &StatedEnds) -> Vec<Warning> {
         let mut warnings = Vec::new();
         for element in self
             .composition
@@ -23,7 +57,7 @@ impl Timeline {
             .filter(|one| one.is_visible())
         {
             if let Some((clip, (_, info))) = element.clip().zip(self.source_of(element.index)) {
-                warnings.extend(self.incomplete_source(element, clip, info));
+                warnings.extend(self.incomplete_source(element, clip, info, stated));
                 warnings.extend(self.undecodable_audio(element, clip, info));
             }
         }
@@ -36,6 +70,7 @@ impl Timeline {
         element: &Element,
         clip: &Clip,
         info: &MediaInfo,
+        stated: &StatedEnds,
     ) -> Option<Warning> {
         let shows = self.composition.output_format.facts().holds != Holds::Sound;
         let video = info
@@ -51,7 +86,7 @@ impl Timeline {
         tracks.into_iter().find_map(|(medium, track)| {
             let (from, to) = info.missing(track?)?;
             let (from, to) = (MediaTime::from_nanos(from), MediaTime::from_nanos(to));
-            let seconds = self.time_lost(element, clip, (from, to))?.as_f64();
+            let seconds = self.time_lost(element, clip, (from, to), stated)?.as_f64();
             (seconds > MAX_MISSING).then(|| {
                 let message = format!(
                     "the file is truncated: its {medium} ends at {:.1} s of the {:.1} s that it states, so {seconds:.1} s \
@@ -114,7 +149,13 @@ impl Timeline {
     }
 
     /// The output time in which a clip would play the `missing` source time, if its source were whole.
-    fn time_lost(&self, element: &Element, clip: &Clip, missing: Span) -> Option<MediaTime> {
+    fn time_lost(
+        &self,
+        element: &Element,
+        clip: &Clip,
+        missing: Span,
+        stated: &StatedEnds,
+    ) -> Option<MediaTime> {
         let (start, end) = self.span(element)?;
         if let Some(moment) = frozen_at(element) {
             return (missing.0 < moment)
@@ -129,29 +170,34 @@ impl Timeline {
         let before = (self.cut(element, from) - self.in_point(element, clip)).max(MediaTime::ZERO);
         let [first, last] =
             [before, before + lost].map(|played| start + self.elapsed(element, clip, played));
-        let limit = self.fixed_end(element, end);
+        let limit = self.fixed_end(element, end, stated);
         Some(limit.map_or(last, |limit| last.min(limit)) - first)
     }
 
     /// The time at which a clip that now ends at `end` would be cut off, however long its source were.
-    fn fixed_end(&self, element: &Element, end: MediaTime) -> Option<MediaTime> {
-        // A video lengthens its scene and the output. Audio does so only where it is what ends them.
-        let limit = |is_stated: bool, outer: MediaTime| {
-            let ends_it = (end - rounding_gap()..=end + self.time_of(1)).contains(&outer);
-            (is_stated || element.visual().is_none() && !ends_it).then_some(outer)
+    fn fixed_end(
+        &self,
+        element: &Element,
+        end: MediaTime,
+        stated: &StatedEnds,
+    ) -> Option<MediaTime> {
+        let is_fixed = |index| {
+            let until = stated.0.get(&index);
+            until.is_some_and(|id| id.is_none() || *id != element.common().id)
         };
-        let scenes = self
-            .composition
-            .ancestors(element)
-            .filter_map(|scene| limit(scene.common().stated.has("duration"), self.span(scene)?.1));
+        // A video lengthens its scene and the output. Audio does so only where it is what ends them.
+        let limit = |is_fixed: bool, outer: MediaTime| {
+            let ends_it = (end - rounding_gap()..=end + self.time_of(1)).contains(&outer);
+            (is_fixed || element.visual().is_none() && !ends_it).then_some(outer)
+        };
+        let scenes = self.composition.ancestors(element);
+        let scenes =
+            scenes.filter_map(|scene| limit(is_fixed(Some(scene.index)), self.span(scene)?.1));
         let is_excerpt = self.first + self.frames <= self.last;
-        let output = limit(
-            is_excerpt || self.composition.duration.is_some(),
-            self.window().end,
-        );
+        let output = limit(is_excerpt || is_fixed(None), self.window().end);
         let common = element.common();
-        let stated = common.duration.filter(|_| common.stated.has("duration"));
-        let own = stated.map(|duration| common.time + duration);
+        let duration = common.duration.filter(|_| is_fixed(Some(element.index)));
+        let own = duration.map(|duration| common.time + duration);
         scenes.chain(output).chain(own).min()
     }
 }
@@ -233,6 +279,11 @@ mod tests {
             (json!({}), json!({"window": {"to": 3}}), false),
             (json!({}), json!({"output_format": "png"}), false),
             (json!({}), json!({"scene": {}}), true),
+            (
+                json!({"id": "a"}),
+                json!({"duration": {"until": "a"}}),
+                true,
+            ),
             (json!({}), json!({"scene": {"duration": 5}}), false),
             (music(), json!({"output_format": "wav"}), true),
             (music(), json!({"title": 3}), false),

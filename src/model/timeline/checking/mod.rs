@@ -8,7 +8,7 @@ pub(super) mod cut_speech;
 mod failures;
 pub(super) mod footprint;
 pub(super) mod gaps;
-mod losses;
+pub(super) mod losses;
 pub(super) mod qr;
 pub(super) mod shown;
 pub(super) mod slips;

@@ -17,6 +17,7 @@ use crate::output::Holds;
 use crate::speech::{Speech, negligible_tail};
 use crate::timeline::Groups;
 use crate::timeline::checking::cut_speech;
+use crate::timeline::checking::losses::StatedEnds;
 use crate::timeline::evaluating::layout;
 use crate::timeline::evaluating::ramp::Ramp;
 use crate::timeline::evaluating::span;
@@ -154,6 +155,7 @@ impl Timeline {
         limits: &Limits,
     ) -> Result<Resolved, ResolveError> {
         let mut timeline = Self::with_checked_sources(composition, sources)?;
+        let stated_ends = StatedEnds::of(&timeline.composition);
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
         let leading_audio = timeline.leading_audio();
@@ -222,7 +224,7 @@ impl Timeline {
         } else {
             timeline.keep_window()?;
         }
-        warnings.extend(timeline.losses());
+        warnings.extend(timeline.losses(&stated_ends));
         warnings.extend(timeline.clamped_thumbnail());
         Ok((timeline, warnings))
     }

@@ -9,8 +9,13 @@ fn in_family(text: &str, family: &str) -> TextStyle {
     }
 }
 
-fn pixels(engine: &TextEngine, style: &TextStyle) -> Frame {
-    drawn(engine, style, 400.0).frame
+fn pixels(engine: &TextEngine, style: &TextStyle) -> (u32, Vec<u8>) {
+    let frame = drawn(engine, style, 400.0).frame;
+    let row = |y| crate::pixels::row(&frame.planes[0], y, frame.width as usize * 4);
+    (
+        frame.width,
+        (0..frame.height).flat_map(row).copied().collect(),
+    )
 }
 
 #[test]
