@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 33;
+pub const VERSION: u32 = 34;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,7 +130,7 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                33,
+                34,
                 "8fcd0459adda152e9f93b7f8e65476d0cf5f981de3b432e1830d4bc0aecd5ab7"
             ),
             "the format has changed: raise VERSION, and keep this digest"

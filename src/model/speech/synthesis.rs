@@ -166,6 +166,15 @@ impl Utterance {
         self.provider == "local"
     }
 
+    /// Whether its text has only the markup that is parsed by default.
+    pub(crate) fn is_fully_parsed(&self) -> bool {
+        let script = Script::parse(&self.text);
+        let default = script.by_default().filter(|_| self.markup.is_none());
+        default.is_some_and(|reading| {
+            words::split(&reading.text) == words::split(&script.for_voice().text)
+        })
+    }
+
     /// Its text as captions show it, and its markup.
     pub(crate) fn reading(&self) -> Reading {
         let parsed = match self.markup {

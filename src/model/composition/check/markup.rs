@@ -3,9 +3,8 @@
 use serde_json::Value;
 
 use crate::composition::fields::report::Report;
-use crate::composition::{Element, ElementKind, Utterance, ViolationCode, WarningCode};
+use crate::composition::{Element, ElementKind, ViolationCode, WarningCode};
 use crate::speech::markup::{self, Mark, Script};
-use crate::timeline::words;
 
 /// The seconds of all pauses of a local voice's text, whose audio is held in memory.
 const MAX_PAUSES: u32 = 300;
@@ -32,7 +31,7 @@ pub(super) fn check_pauses(element: &Element, report: &mut Report<'_>) {
 pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
     if let Some(utterance) = element.utterance() {
         let path = format!("{}.speech.text", element.path());
-        if !is_fully_parsed(utterance) {
+        if !utterance.is_fully_parsed() {
             warn_if_literal(&utterance.text, &fields["speech"], &path, report);
         }
         let is_omitted = |mark: &&Mark| {
@@ -68,15 +67,6 @@ pub(super) fn warn(element: &Element, fields: &Value, report: &mut Report<'_>) {
             report,
         );
     }
-}
-
-/// Whether its text has only the markup that is parsed by default.
-fn is_fully_parsed(utterance: &Utterance) -> bool {
-    let script = Script::parse(&utterance.text);
-    let default = script.by_default().filter(|_| utterance.markup.is_none());
-    default.is_some_and(|reading| {
-        words::split(&reading.text) == words::split(&script.for_voice().text)
-    })
 }
 
 fn warn_if_literal(text: &str, fields: &Value, path: &str, report: &mut Report<'_>) {

@@ -102,7 +102,8 @@ object! {
         from_value: f64, or "0" = VALUE;
         /// Final value, within ±10¹⁵. Required without `keyframes`.
         to_value: f64, implied = Replaceable(VALUE, || Some(0.0));
-        /// Decimal places, 0 to 10. Halves are rounded away from zero.
+        /// Decimal places, 0 to 10. Halves are rounded away from zero. If it is absent, literal values keep up to two
+        /// decimals, except in a clock or a `stepped` counter.
         decimals: u8, or "0" = Integer { min: 0, max: 10 };
         /// Text before the number, up to 255 characters. A minus sign precedes a currency symbol: `-$50`.
         prefix: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
