@@ -6,16 +6,22 @@ use std::sync::LazyLock;
 /// The binary of this test run, unless `FRAMELANE_BINARY` names another, such as a release build.
 pub fn binary() -> &'static Path {
     static BINARY: LazyLock<PathBuf> = LazyLock::new(|| {
-        let path = std::env::var_os("FRAMELANE_BINARY").map_or_else(built_binary, PathBuf::from);
+        let path =
+            std::env::var_os("FRAMELANE_BINARY").map_or_else(|| built("framelane"), PathBuf::from);
         // Some tests start it in another directory.
         std::path::absolute(path).expect("FRAMELANE_BINARY is not empty")
     });
     &BINARY
 }
 
-/// Cargo gives a library no `CARGO_BIN_EXE_framelane`. It stores the test programs in `deps`, below the binary.
-fn built_binary() -> PathBuf {
+/// A program of this build, such as `examples/hostile`.
+pub fn built(name: &str) -> PathBuf {
+    // Cargo gives a library no `CARGO_BIN_EXE_framelane`. The test programs are some levels below the binaries.
     let test_program = std::env::current_exe().expect("the test program has a path");
-    let deps = test_program.parent().expect("it is in a directory");
-    deps.with_file_name("framelane")
+    let mut candidates = test_program.ancestors().map(|level| level.join(name));
+    candidates
+        .find(|program| program.is_file())
+        .unwrap_or_else(|| {
+            panic!("{name} is not built; run: cargo build --workspace --all-targets")
+        })
 }

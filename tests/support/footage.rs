@@ -1,8 +1,4 @@
 //! Real footage, and the bounds on a shortcut's error in it.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

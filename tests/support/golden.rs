@@ -1,9 +1,5 @@
 //! The golden harness: a composition is drawn by the reference and by both backends; the first has
 //! to equal the stored hash, the others the first within fixed bounds.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

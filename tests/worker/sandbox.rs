@@ -15,17 +15,7 @@ use serde_json::{Value, json};
 
 /// The stand-in for a decoder that was taken over.
 pub(crate) fn hostile() -> PathBuf {
-    let test = std::env::current_exe().expect("this test is a program");
-    let target = test.parent().and_then(|deps| deps.parent());
-    let program = target
-        .expect("it lies in target/*/deps")
-        .join("examples/hostile");
-    let is_there = program.try_exists().expect("its directory can be read");
-    assert!(
-        is_there,
-        "first: cargo build -p framelane --example hostile"
-    );
-    program
+    test_support::binary::built("examples/hostile")
 }
 
 /// Listeners to connect to, and files of others.
