@@ -390,13 +390,21 @@ export type Upload = {
 export type UploadPart = { number: number; received: boolean; size_bytes: number; url: string };
 export type Violation = {
   code: string;
+  fails?: boolean;
   message: string;
   other_row?: number;
   path: string;
   severity: string;
   suggestion?: string | null;
 };
-export type Warning = { code: string; from?: number | null; message: string; path: string; to?: number | null };
+export type Warning = {
+  code: string;
+  fails?: boolean;
+  from?: number | null;
+  message: string;
+  path: string;
+  to?: number | null;
+};
 export type WebhookAttempt = { at: string; duration_ms: number; error?: string | null; status?: number | null };
 export type WebhookDelivery = {
   attempts: WebhookAttempt[];
