@@ -277,7 +277,7 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
 }
 
 fn header_value(text: &str) -> Result<HeaderValue, ApiError> {
-    HeaderValue::from_str(text).map_err(|_| ApiError::internal())
+    HeaderValue::from_bytes(text.as_bytes()).map_err(|_| ApiError::internal())
 }
 
 /// The headers that identify the version of a file.

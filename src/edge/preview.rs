@@ -293,7 +293,7 @@ pub(super) async fn respond(
         );
     }
     for (name, values) in [(DIGESTS, drawn.digests), (WARNINGS, warnings)] {
-        if let Ok(value) = HeaderValue::from_str(&values.join(", "))
+        if let Ok(value) = HeaderValue::from_bytes(values.join(", ").as_bytes())
             && !values.is_empty()
         {
             headers.insert(name, value);

@@ -64,7 +64,7 @@ pub(crate) async fn source(
         Some(link) => link.await?,
         None => edge.source_link(&asset)?,
     };
-    let location = HeaderValue::from_str(&url).map_err(|_| ApiError::internal())?;
+    let location = HeaderValue::from_bytes(url.as_bytes()).map_err(|_| ApiError::internal())?;
     let no_store = HeaderValue::from_static("private, no-store");
     Ok((
         StatusCode::FOUND,

@@ -19,13 +19,7 @@ pub(super) fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Settin
 }
 
 pub(super) fn value(error: &toml::de::Error) -> SettingsError {
-    // How `bytesize` describes a negative and a malformed size.
-    let message = ["expected integer overflow", "expected parsable string"]
-        .into_iter()
-        .fold(error.to_string(), |message, vague| {
-            message.replace(vague, "expected a size such as \"5 GiB\"")
-        });
-    SettingsError::Parse(redacted(&message))
+    SettingsError::Parse(redacted(&error.to_string()))
 }
 
 fn redacted(message: &str) -> String {
@@ -42,14 +36,14 @@ mod tests {
     use crate::settings::Settings;
 
     #[test]
-    fn an_invalid_size_gets_an_example() {
+    fn an_invalid_size_says_what_is_expected() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        for value in ["-1", "'lots'"] {
+        for (value, expected) in [("-1", "non-negative"), ("'lots'", "1 MiB")] {
             std::fs::write(&file, format!("[cache]\nmax_bytes = {value}")).unwrap();
             let error = Settings::load(Some(file.path()), []).unwrap_err();
             let message = error.to_string();
             assert!(
-                message.contains("5 GiB") && message.contains("cache.max_bytes"),
+                message.contains(expected) && message.contains("cache.max_bytes"),
                 "{message}"
             );
         }

@@ -179,7 +179,8 @@ impl LinkForm {
             HeaderValue::from_static("private, no-store"),
         );
         if self == Self::Redirect {
-            let location = HeaderValue::from_str(&link.url).map_err(|_| ApiError::internal())?;
+            let location =
+                HeaderValue::from_bytes(link.url.as_bytes()).map_err(|_| ApiError::internal())?;
             Ok((StatusCode::FOUND, [no_store, (header::LOCATION, location)]).into_response())
         } else {
             let body = DownloadBody {

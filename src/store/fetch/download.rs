@@ -226,7 +226,7 @@ impl Download<'_> {
             .get(url.clone())
             .header(header::ACCEPT_ENCODING, "identity");
         if let Some(cookies) = self.cookies.header(url) {
-            request = request.header(header::COOKIE, cookies);
+            request = request.header(header::COOKIE, cookies.into_bytes());
         }
         request
     }

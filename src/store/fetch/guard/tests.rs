@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use axum::Router;
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use futures::future::BoxFuture;
 
@@ -84,7 +84,15 @@ impl Silent {
 async fn origin(targets: Vec<String>) -> SocketAddr {
     async fn go(State(targets): State<Arc<Vec<String>>>, Path(index): Path<usize>) -> Response {
         match targets.get(index) {
-            Some(target) => Redirect::temporary(target).into_response(),
+            Some(target) => {
+                // Some targets are not ASCII.
+                let location = axum::http::HeaderValue::from_bytes(target.as_bytes()).unwrap();
+                (
+                    axum::http::StatusCode::TEMPORARY_REDIRECT,
+                    [("location", location)],
+                )
+                    .into_response()
+            }
             None => "the file".into_response(),
         }
     }

@@ -97,7 +97,7 @@ impl Provider {
             let read = std::env::var(&settings.api_key_env).unwrap_or_default();
             let key = key.insert(read.trim().to_owned());
             let (name, value) = settings.kind.authorization(key);
-            let mut value = HeaderValue::from_str(&value)
+            let mut value = HeaderValue::from_bytes(value.as_bytes())
                 .ok()
                 .filter(|_| !key.is_empty())
                 .ok_or(NO_KEY)?;
