@@ -148,7 +148,8 @@ test("the built-in templates stay valid when their elements are arranged", async
       const { violations } = await dryRun(request, result);
       expect
         .soft(
-          violations.filter(({ severity }) => severity === "error"),
+          // A text that is added may well cover a QR code.
+          violations.filter(({ severity, code }) => severity === "error" && code !== "qr_unreadable"),
           `${name}: ${edit}`,
         )
         .toEqual([]);

@@ -36,7 +36,11 @@ test("a node is drained, and a render is followed, cancelled and retried", async
 });
 
 test("results, cache hits and errors are shown, and markup stays text", async ({ page, request, server }) => {
-  const composition = { ...title({ id: MARKUP, font_family: MARKUP }), metadata: { note: MARKUP } };
+  const composition = {
+    ...title({ id: MARKUP, font_family: MARKUP }),
+    allow: ["font_not_installed"],
+    metadata: { note: MARKUP },
+  };
   await finished(request, composition);
   await page.goto(`${server.console}#/renders/${(await finished(request, composition)).id}`);
   await expect(page.getByRole("definition")).toHaveText(MARKUP);

@@ -65,6 +65,7 @@ function tree(seed) {
   });
   const text = () => ({
     type: "text",
+    text_fit: "none",
     text: WORDS.slice(between(0, 6)).join(" "),
     font_size: 20,
     vertical_align: "top",

@@ -9,6 +9,7 @@ use chaos::claim::Bench;
 use chaos::client::{Client, Keys};
 use chaos::compositions::mixed_content;
 use chaos::origin::Origin;
+use framelane::composition::{Allowed, Named as _};
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
@@ -146,7 +147,7 @@ fn base(origin: &Origin) -> Value {
             {"type": "text", "text": "A b", "time": 0.1, "font_size": 8}]}),
     ];
     json!({"width": 64, "height": 36, "frame_rate": 10, "duration": 3, "background_image_url": url("background.png"),
-        "allow": ["qr_unreadable"], "encoding": {}, "elements": elements, "groups": [{"id": "group", "member_ids": ["bar"]}],
+        "allow": Vec::from_iter(Allowed::all().map(Allowed::name)), "encoding": {}, "elements": elements, "groups": [{"id": "group", "member_ids": ["bar"]}],
         "custom_animations": {"element": [animation("a", 0.3), animation("b", 0.6)]},
         "transitions": [{"type": "cross_dissolve", "duration": 0.4, "from_id": "a", "to_id": "b"}]})
 }

@@ -9,8 +9,8 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
 use serde_json::{Value, json};
 
-/// They make the server contact other hosts, after the output is complete.
-const DELIVERY: [&str; 2] = ["webhook_url", "destination"];
+/// They decide whether and where a complete output is delivered.
+const DELIVERY: [&str; 3] = ["allow", "webhook_url", "destination"];
 const UNSUPPORTED: [&str; 4] = ["glow", "path_keyframes", "speed_ramp", "watermark_url"];
 /// Candidates for all fields of a type: validation picks those that fit. They are small, to keep renders short.
 const NUMBERS: [f64; 14] = [
