@@ -36,6 +36,7 @@ fn titles_without_words() -> Value {
     let mut composition = titles();
     let text = composition["elements"][0].as_object_mut().unwrap();
     text.remove("word_animation");
+    text.remove("background_color");
     text.insert("duration".into(), json!(2));
     // Light is seen on colours.
     text.insert("text_color".into(), json!("#4080c0"));

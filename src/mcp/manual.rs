@@ -12,6 +12,9 @@ pub static EXAMPLES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../docs/exam
 pub(crate) const SERVER: &str = "server";
 
 fn sections() -> BTreeMap<String, &'static str> {
+    // The page is too long for one response.
+    let codes = include_str!("../../docs/errors.md");
+    let (errors, warnings) = codes.split_at(codes.find("### Composition").unwrap_or_default());
     let mut sections = BTreeMap::from([
         (
             "templates".to_owned(),
@@ -32,7 +35,8 @@ fn sections() -> BTreeMap<String, &'static str> {
         ("faces".to_owned(), include_str!("../../docs/faces.md")),
         ("people".to_owned(), include_str!("../../docs/people.md")),
         ("models".to_owned(), include_str!("../../docs/models.md")),
-        ("errors".to_owned(), include_str!("../../docs/errors.md")),
+        ("errors".to_owned(), errors),
+        ("warnings".to_owned(), warnings),
     ]);
     for (directory, prefix, extension) in
         [(&ELEMENTS, "", ".md"), (&EXAMPLES, "examples/", ".json")]

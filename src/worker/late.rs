@@ -87,10 +87,12 @@ pub(crate) fn validate(
 /// The same for a render, which may be the reduced preview of a window.
 pub(crate) fn validate_render(
     late: &LateRequest,
+    stand_in: &Composition,
     numbers: &LateNumbers,
     limits: &Limits,
 ) -> Result<(Composition, Vec<Warning>), Failure> {
     let (mut composition, warnings) = validate(late, numbers, limits)?;
     composition.render_scale = composition.window_scale(late.preview_width);
+    composition.is_preview = stand_in.is_preview;
     Ok((composition, warnings))
 }

@@ -278,10 +278,8 @@ pub(super) fn prepare(
             tools.settings().pixels,
             order.max_render_pixels,
         );
-        let is_preview = probed.composition.is_preview;
         (probed.composition, probed.warnings) =
-            late::validate_render(late, &decision.numbers, &limits)?;
-        probed.composition.is_preview = is_preview;
+            late::validate_render(late, &probed.composition, &decision.numbers, &limits)?;
         probed.warnings.extend(decision.warnings);
         speech::write_json(&order.out.join(late::NUMBERS_FILE), &decision.numbers)?;
     }

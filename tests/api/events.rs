@@ -259,7 +259,7 @@ async fn after_the_last_event_there_is_no_stream_to_open() {
 async fn reopen(world: &World, job: JobId, last: &str) -> (u16, Option<String>) {
     let request = Request::get(format!("/v1/renders/{job}/events"))
         .header("host", "localhost")
-        .header("last-event-id", last);
+        .header("last-event-id", last.as_bytes());
     let answer = world
         .send(request.body(Body::empty()).expect("a request"))
         .await;

@@ -22,7 +22,14 @@ const LIMIT: Duration = Duration::from_secs(1500);
 /// Renders that are asked for together.
 const AT_ONCE: usize = 200;
 /// What a render of a broken source may end with.
-const CODES: [&str; 3] = ["invalid_source", "limit_exceeded", "engine_error"];
+const CODES: [&str; 6] = [
+    "source_incomplete",
+    "image_incomplete",
+    "audio_undecodable",
+    "invalid_source",
+    "limit_exceeded",
+    "engine_error",
+];
 /// Moving pictures and a tone, a second long.
 const MADE_OF: &str = "-v error -y -f lavfi -i testsrc2=size=160x90:rate=30 \
                        -f lavfi -i sine=frequency=440:sample_rate=48000 -t 1";

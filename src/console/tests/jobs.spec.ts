@@ -340,7 +340,7 @@ test("a narration that outlasts its photos is reported, and the photos are fitte
   await choose(page, "Voice", voice);
   await page.keyboard.insertText("We walked across the meadow until we saw the house. ".repeat(5));
   await page.keyboard.press("Escape");
-  await expect(page.getByRole("log")).toContainText("the default background shows");
+  await expect(page.getByText("s longer than the pictures")).toBeVisible();
   await review(page, "overhang");
   await button(page, "Fit the pictures to the voice").click();
   await settled(page);

@@ -267,7 +267,8 @@ impl Output<'_> {
                 self.shared.settings.limits.pixels,
                 order.max_render_pixels,
             );
-            (order.composition, _) = late::validate_render(late, &numbers, &limits)?;
+            (order.composition, _) =
+                late::validate_render(late, &order.composition, &numbers, &limits)?;
         }
         let read = accept::read_plan(&plan).await?;
         let found: Findings = accept::read_json(&findings).await?;

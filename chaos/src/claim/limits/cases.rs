@@ -127,7 +127,7 @@ fn long_texts(count: u64, characters: u64) -> Value {
             .zip(0..characters)
             .map(|pair| pair.0)
             .collect();
-        json!({"type": "text", "text": text, "font_size": 8, "time": index as f64 / 10.0, "duration": 0.1})
+        json!({"type": "text", "text": text, "font_size": 8, "text_fit": "none", "time": index as f64 / 10.0, "duration": 0.1})
     };
     with(
         canvas(count.div_ceil(10), each(count, text)),
@@ -137,7 +137,7 @@ fn long_texts(count: u64, characters: u64) -> Value {
 
 fn styled_words(count: u64) -> Value {
     let word = |index: u64| json!({"word": "a", "style": {"color": format!("#ff{index:04x}")}});
-    let text = json!({"type": "text", "text": "a ".repeat(5000), "font_size": 8, "duration": 1, "words": each(count, word)});
+    let text = json!({"type": "text", "text": "a ".repeat(5000), "font_size": 8, "text_fit": "none", "duration": 1, "words": each(count, word)});
     with(canvas(1, vec![text]), json!({"width": 640, "height": 360}))
 }
 

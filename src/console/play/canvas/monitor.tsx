@@ -31,13 +31,13 @@ interface MonitorProps {
   children: ComponentChildren;
 }
 
-/** Offers to close the black that a narration leaves after the last clip. */
+/** Offers to share a narration among the clips, instead of holding the last one. */
 function Overhang(): JSX.Element | null {
   const overhang = preview.layout.value && overhangOf(store.composition.value ?? {}, preview.layout.value);
   if (!overhang || ui.typing.value) return null;
   return (
     <div class="notice warn row">
-      <span class="grow">The voice continues for {overhang.seconds.toFixed(1)} s after the last picture.</span>
+      <span class="grow">The voice is {overhang.seconds.toFixed(1)} s longer than the pictures.</span>
       <button onClick={() => run(fitClipsTo(overhang.path))}>Fit the pictures to the voice</button>
     </div>
   );

@@ -9,6 +9,16 @@ function lastOf(layout: Layout, isWanted: (path: string) => unknown): Span | und
   return layout.elements.filter(({ path }) => isWanted(path)).sort((one, other) => other.end - one.end)[0];
 }
 
+/** A clip's span without the hold that a longer voice gives it. */
+function ownSpan(span: Span, clip?: Element): Span {
+  return typeof clip?.duration === "number" ? { ...span, end: Math.min(span.end, span.start + clip.duration) } : span;
+}
+
+function lastClipOf(layout: Layout, clips: Map<string, Element>): Span | undefined {
+  const last = lastOf(layout, (path) => clips.has(path));
+  return last && ownSpan(last, clips.get(last.path));
+}
+
 export function voicesOf(composition: Composition): Map<string, Element> {
   return new Map(
     [...childrenOf(composition, "")].filter(([, one]) => isSingle(one) && (one.speech ?? isNarration(one))),
@@ -19,7 +29,7 @@ export function voicesOf(composition: Composition): Map<string, Element> {
 export function overhangOf(composition: Composition, layout: Layout): { path: string; seconds: number } | undefined {
   const clips = clipsOf(composition, "");
   const voices = voicesOf(composition);
-  const clip = lastOf(layout, (path) => clips.has(path));
+  const clip = lastClipOf(layout, clips);
   const voice = lastOf(layout, (path) => voices.has(path));
   if (!clip || !voice || !isSingle(clips.get(clip.path))) return undefined;
   const seconds = Math.min(voice.end, layout.duration) - clip.end;
@@ -35,12 +45,13 @@ export function fitClipsTo(path: string): Command {
     const composition = parse(context.text);
     const layout = layoutOf(context);
     const clips = clipsOf(composition, "");
-    const last = lastOf(layout, (path) => clips.has(path));
+    const last = lastClipOf(layout, clips);
     const voice = spanOf(layout, path);
     if (!last || !voice) throw new Error("There are no pictures to fit.");
     const photos = chainOf(composition, last.path)
       .filter((path) => clips.get(path)?.type === "image")
-      .flatMap((path) => spanOf(layout, path) ?? []);
+      .flatMap((path) => spanOf(layout, path) ?? [])
+      .map((span) => ownSpan(span, clips.get(span.path)));
     const shown = photos.reduce((sum, { start, end }) => sum + end - start, 0);
     const { text: original, id } = named(context.text, path);
     let text = withFields(original, steps(path), { fade_out_duration: undefined });

@@ -34,7 +34,7 @@ function timeInView(): number {
   return Math.max(0, Math.min(ui.time.value, duration - 1 / frame_rate));
 }
 
-/** Asks before a render whose voice would continue over black. */
+/** Asks before a render whose voice would continue over a held picture. */
 function Overhang({ path, seconds }: { path: string; seconds: number }): JSX.Element {
   function proceed(command?: Command): void {
     ui.closeDialog();
@@ -43,7 +43,7 @@ function Overhang({ path, seconds }: { path: string; seconds: number }): JSX.Ele
   }
   return (
     <Dialog title="The voice is longer than the pictures" onClose={ui.closeDialog}>
-      <p>It continues for about {seconds.toFixed(1)} s after the last picture.</p>
+      <p>It is about {seconds.toFixed(1)} s longer.</p>
       <div class="row">
         <button class="primary" onClick={() => proceed(fitClipsTo(path))}>
           Fit the pictures and render
