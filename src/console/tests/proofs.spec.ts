@@ -131,7 +131,7 @@ test("a proof opens its row at its time, and only an edit draws the proofs again
 test("repeated warnings are grouped in the editor and in a render", async ({ page }) => {
   const elements = ["Absent", "Lost"].flatMap((font_family) => title({ font_family }).elements);
   await page.goto("/play");
-  await replace(page, { ...title(), elements });
+  await replace(page, { ...title(), elements, allow: ["font_not_installed"] });
   const log = page.getByRole("log");
   await expect(log).toContainText("2 warnings");
   await expect(log.getByRole("button")).toHaveCount(0);
