@@ -205,7 +205,7 @@ async fn warnings_arrive_with_their_message() -> Result<()> {
     );
     let warnings = chaos::api::list(&wrapped["warnings"]);
     let codes: Vec<_> = warnings.iter().map(|warning| &warning["code"]).collect();
-    assert_eq!(codes, ["suspicious_unit", "font_not_installed"]);
+    assert_eq!(codes, ["unit_mistaken", "font_not_installed"]);
     assert!(warnings[1]["message"].to_string().contains("Absent"));
     Ok(())
 }

@@ -28,7 +28,10 @@ async fn make_sources(bench: &Bench) -> Result<()> {
         ("b.mp4", clip),
         ("tall.mp4", "-f lavfi -i color=white:180x320:10:1"),
         ("long.mp4", &streamed),
-        ("voice.wav", "-f lavfi -i sine=d=5"),
+        (
+            "voice.wav",
+            "-f lavfi -i aevalsrc=0.3*sin(999*t)*gt(mod(t\\,2.5)\\,1):d=5",
+        ),
         ("white.png", "-f lavfi -i color=white:320x180 -frames:v 1"),
         ("noise.jpg", &format!("{noise} -frames:v 1")),
     ] {

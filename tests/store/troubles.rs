@@ -95,13 +95,13 @@ async fn a_server_that_does_not_recover_is_an_error() {
 async fn a_server_that_knows_no_conditions_is_asked_what_is_there() {
     let bench = Bench::s3().await;
     let put = |bytes| bench.store.put_if_absent(key("a/b"), Bytes::from(bytes));
-    // Each try of the put with the condition.
-    bench.server().trouble("PUT", Trouble::Status(501), 4);
+    // The put with the condition, which is not repeated.
+    bench.server().trouble("PUT", Trouble::Status(501), 1);
     assert!(put("first").await.unwrap());
     assert_eq!(bench.server().troubles_left(), 0);
     // Another node stores the object just after the first HEAD.
     bench.server().trouble("HEAD", Trouble::Status(404), 1);
-    bench.server().trouble("PUT", Trouble::Status(501), 4);
+    bench.server().trouble("PUT", Trouble::Status(501), 1);
     assert!(!put("late").await.unwrap());
     assert_eq!(bench.server().troubles_left(), 0);
     // A server that ignores the condition would accept a PUT.

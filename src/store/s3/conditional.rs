@@ -21,7 +21,7 @@ impl S3Store {
             ..PutOptions::default()
         };
         let payload = PutPayload::from(bytes.clone());
-        // Servers without conditional writes respond with 501, which the client retries like any 5xx.
+        // Servers without conditional writes respond with 501.
         match self.bucket.quick.put_opts(&path, payload, options).await {
             Ok(_) => return Ok(true),
             Err(Error::AlreadyExists { .. }) => return Ok(false),

@@ -172,7 +172,7 @@ async fn a_recording_that_98efc75b_cached_is_a_hit() -> Result<()> {
         directory.join(name),
         include_bytes!("../../fixtures/recording1.bin"),
     )?;
-    let speech = json!({"text": "[sighs] **Main** St., 9am-5pm.", "pronunciations": {"St.": "Street"}, "provider": NAME});
+    let speech = json!({"text": "[sighs] **Main** St., 9am-5pm.", "markup": false, "pronunciations": {"St.": "Street"}, "provider": NAME});
     let task = spoken(&server.api()?, &speech).await?;
     assert_eq!(task["status"], "completed", "{task}");
     assert_eq!(provider.account().accepted, [""; 0]);
