@@ -10,7 +10,7 @@ const NOISE: &str = "-f lavfi -i anoisesrc=d=0.01";
 
 /// Runs ffmpeg through a cache in `directory`, with the file `a.wav` as stdin if it exists, and returns its stdout.
 fn ffmpeg(directory: &Path, arguments: &str) -> Result<Vec<u8>> {
-    let mut command = Command::new(test_support::binary::built("examples/ffmpeg-cache"));
+    let mut command = Command::new(crate::support::binary::built("examples/ffmpeg-cache"));
     command
         .args([".", "ffmpeg", "-y", "-nostdin"])
         .args(arguments.split(' '))

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 /// The stand-in for a decoder that was taken over.
 pub(crate) fn hostile() -> PathBuf {
-    test_support::binary::built("examples/hostile")
+    crate::support::binary::built("examples/hostile")
 }
 
 /// Listeners to connect to, and files of others.
