@@ -37,6 +37,30 @@ async fn a_wrong_output_is_rejected_unless_it_is_allowed() {
 }
 
 #[tokio::test]
+async fn a_wrong_unit_is_rejected_with_the_intended_value() {
+    let world = World::new();
+    let keys = json!({"opacity": [{"time": 0, "value": 0}, {"time": 0.5, "value": 1}]});
+    let faded = json!({"type": "text", "text": "Hi", "duration": 3, "keyframes": keys});
+    let outlined = json!({"type": "text", "text": "Hi", "duration": 3, "font_size": 40, "stroke_width": 3, "stroke_color": "#000000"});
+    let quiet = json!({"type": "video", "source_url": "https://example.com/a.mp4", "volume": 0.3});
+    for (element, field, remedy) in [
+        (faded, "keyframes.opacity", "100?"),
+        (outlined, "stroke_width", "0.075"),
+        (quiet, "volume", "30?"),
+    ] {
+        let rejected = world
+            .post("/v1/renders", &json!({"elements": [element]}))
+            .await;
+        assert_has(&rejected, 422, remedy);
+        let details = &rejected.json()["error"]["details"];
+        assert_eq!(
+            json!([details[0]["code"], details[0]["path"], details[1]]),
+            json!(["unit_mistaken", format!("elements[0].{field}"), null])
+        );
+    }
+}
+
+#[tokio::test]
 async fn a_dry_run_and_the_preview_of_a_window_list_what_would_fail() {
     let (world, mut body) = (World::new(), faint());
     body["window"] = json!({"to": 1});

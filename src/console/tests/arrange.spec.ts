@@ -149,7 +149,9 @@ test("the built-in templates stay valid when their elements are arranged", async
       expect
         .soft(
           // A text that is added may well cover a QR code.
-          violations.filter(({ severity, code }) => severity === "error" && code !== "qr_unreadable"),
+          violations.filter(
+            ({ severity, code }) => severity === "error" && !(edit === "added" && code === "qr_unreadable"),
+          ),
           `${name}: ${edit}`,
         )
         .toEqual([]);
