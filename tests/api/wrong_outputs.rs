@@ -85,6 +85,11 @@ async fn a_fault_of_the_template_rejects_a_batch_and_one_of_a_value_does_not() {
     batch["render_request"]["elements"][0]["opacity"] = json!(0.8);
     let rejected = world.post("/v1/batches", &batch).await;
     assert_has(&rejected, 422, "unit_mistaken");
+
+    let mut batch = request(2);
+    batch["render_request"]["elements"][0]["text"] = json!("{{name}} for {seconds} s");
+    let rejected = world.post("/v1/batches", &batch).await;
+    assert_has(&rejected, 422, "placeholder_unfilled");
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use super::draft::{Draft, MAX_BYTES};
 use super::other_rows::OtherRows;
 use crate::admin::violation;
 use crate::composition::{
-    Composition, Validated, Violation, ViolationCode, Warning, validate_request,
+    Composition, Validated, Violation, ViolationCode, Warning, WarningCode, validate_request,
 };
 use crate::context::Edge;
 use crate::error::ApiError;
@@ -165,7 +165,8 @@ impl Totals {
             .map_err(|found| expanded.blame(vec![found]))?;
         // What a value causes fails only its row, when that is rendered.
         let mut failures = expanded.failures(&composition, &warnings);
-        failures.retain(|failure| !expanded.is_of_value(&failure.path));
+        let literal = ViolationCode::Failure(WarningCode::PlaceholderUnfilled);
+        failures.retain(|failure| failure.code == literal || !expanded.is_of_value(&failure.path));
         if !failures.is_empty() {
             return Err(failures);
         }
