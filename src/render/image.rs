@@ -290,25 +290,23 @@ pub(crate) fn decode_raster(file: &Path, max_pixels: u64) -> Result<Decoded, Ren
     let jpeg = jpeg.and_then(Result::ok);
     let whole = decoder.dimensions();
     let size = size_of(whole, format, max_pixels)?;
-    let strict = match jpeg.as_deref() {
+    let tolerantly =
+        || DynamicImage::from_decoder(decoder).map_err(|error| refusal(&error, max_pixels));
+    let (picture, is_damaged) = match jpeg.as_deref() {
         Some(bytes) if size != whole => {
-            let smaller = jpeg::reduced(bytes, size, max_pixels);
-            Strictly::Whole(smaller.map_err(|why| {
+            let smaller = jpeg::reduced(bytes, size, max_pixels).map_err(|why| {
                 let (width, height) = whole;
                 RenderError::Limit(format!(
                     "failed to downscale a {width}×{height} JPEG to the limit of {max_pixels} pixels: {why}"
                 ))
-            })?)
+            })?;
+            (smaller.picture, smaller.is_damaged)
         }
-        Some(bytes) => strictly(bytes),
-        None => Strictly::Unknown,
-    };
-    let is_damaged = matches!(strict, Strictly::Damaged);
-    let picture = match strict {
-        Strictly::Whole(picture) => picture,
-        Strictly::Damaged | Strictly::Unknown => {
-            DynamicImage::from_decoder(decoder).map_err(|error| refusal(&error, max_pixels))?
-        }
+        bytes => match bytes.map_or(Strictly::Unknown, strictly) {
+            Strictly::Whole(picture) => (picture, false),
+            Strictly::Damaged => (tolerantly()?, true),
+            Strictly::Unknown => (tolerantly()?, false),
+        },
     };
     let mut decoded = Decoded::new(picture, profile, jpeg.as_deref());
     decoded.orientation = orientation;

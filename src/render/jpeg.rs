@@ -16,6 +16,7 @@ pub(super) use reduced::{reduced, reduced_size};
 const LONGEST_SIDE: usize = u16::MAX as usize;
 /// What a strict decoder refuses and no pixel is lost by.
 const HARMLESS: &str = "Extra bytes between headers";
+const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];
 
 /// How a JPEG decodes when nothing is concealed.
 pub(super) enum Strictly {
@@ -24,46 +25,52 @@ pub(super) enum Strictly {
     /// It ends too early, or its data contradicts itself: what a tolerant decoder gives is partly made
     /// up.
     Damaged,
-    /// The strict decoder does not decide: inks, or another fault that concerns no pixel.
+    /// The strict decoder does not decide: the fault concerns no pixel.
     Unknown,
 }
 
 fn options() -> DecoderOptions {
     DecoderOptions::default()
+        .set_strict_mode(false)
         .set_max_width(LONGEST_SIDE)
         .set_max_height(LONGEST_SIDE)
 }
 
-/// Decodes a picture of one or three colours.
+/// Decodes a picture, and converts inks to RGB without a profile.
 pub(super) fn strictly(file: &[u8]) -> Strictly {
-    const END_OF_IMAGE: [u8; 2] = [0xff, 0xd9];
     let decoded = decode(file);
     if !matches!(decoded, Strictly::Damaged) || file.ends_with(&END_OF_IMAGE) {
         return decoded;
     }
-    // If only the marker is missing, no pixel depends on what stands in its place.
-    let data = file.strip_suffix(&[0xff]).unwrap_or(file);
-    let padded = |byte: u8| decode(&[data, &[byte; 64], &END_OF_IMAGE].concat());
-    match (padded(0), padded(0xaa)) {
+    match (decode(&padded(file, 0)), decode(&padded(file, 0xaa))) {
         (Strictly::Whole(one), Strictly::Whole(other)) if one == other => Strictly::Whole(one),
         _ => Strictly::Damaged,
     }
 }
 
+/// A file without an end marker, with some `byte`s and the marker. If it lacks nothing else, no pixel depends on `byte`.
+fn padded(file: &[u8], byte: u8) -> Vec<u8> {
+    let data = file.strip_suffix(&[0xff]).unwrap_or(file);
+    [data, &[byte; 64], &END_OF_IMAGE].concat()
+}
+
 fn decode(file: &[u8]) -> Strictly {
-    let mut headers = JpegDecoder::new(Cursor::new(file));
-    if headers.decode_headers().is_err() {
+    // Headers are read tolerantly, because their oddities lose no pixel.
+    let mut decoder = JpegDecoder::new_with_options(Cursor::new(file), options());
+    if decoder.decode_headers().is_err() {
         return Strictly::Unknown;
     }
-    let wanted = match headers.input_colorspace() {
+    let wanted = match decoder.input_colorspace() {
         Some(ColorSpace::Luma) => ColorSpace::Luma,
-        Some(ColorSpace::RGB | ColorSpace::YCbCr) => ColorSpace::RGB,
+        Some(ColorSpace::RGB | ColorSpace::YCbCr | ColorSpace::CMYK | ColorSpace::YCCK) => {
+            ColorSpace::RGB
+        }
         _ => return Strictly::Unknown,
     };
     let options = options()
         .set_strict_mode(true)
         .jpeg_set_out_colorspace(wanted);
-    let mut decoder = JpegDecoder::new_with_options(Cursor::new(file), options);
+    decoder.set_options(options);
     let samples = match decoder.decode() {
         Ok(samples) => samples,
         Err(error) if error.to_string().contains(HARMLESS) => return Strictly::Unknown,
@@ -177,6 +184,44 @@ mod tests {
                 matches!(found, Strictly::Whole(found) if found == usual),
                 "{lost}"
             );
+        }
+    }
+
+    #[test]
+    fn a_truncated_picture_is_damaged_in_inks_and_after_odd_headers() {
+        let picture = noise(200, 150);
+        let inks = DynamicImage::from(picture.clone()).into_rgba8().into_raw();
+        let inks = turbojpeg::Image {
+            pixels: &*inks,
+            width: 200,
+            pitch: 800,
+            height: 150,
+            format: turbojpeg::PixelFormat::CMYK,
+        };
+        let ycck = turbojpeg::compress(inks, 90, turbojpeg::Subsamp::None).unwrap();
+        let plain = written(&picture.into());
+        // The JFIF header ends at byte 20.
+        let odd = [&plain[..20], &[0; 9], &plain[20..]].concat();
+        for file in [&*ycck, &*odd] {
+            let usual = image::load_from_memory(file).unwrap();
+            assert!(matches!(strictly(file), Strictly::Whole(found) if found == usual));
+            assert!(matches!(
+                strictly(&file[..file.len() / 2]),
+                Strictly::Damaged
+            ));
+        }
+    }
+
+    #[test]
+    fn a_reduced_picture_is_damaged_if_it_lacks_more_than_its_end_marker() {
+        let file = written(&noise(200, 150).into());
+        let at_half = |length: usize| reduced(&file[..length], (100, 75), 10_000).unwrap();
+        let whole = at_half(file.len());
+        assert!(!whole.is_damaged);
+        let unmarked = at_half(file.len() - 2);
+        assert!(!unmarked.is_damaged && unmarked.picture == whole.picture);
+        for part in [50, 60, 90] {
+            assert!(at_half(file.len() * part / 100).is_damaged, "{part} %");
         }
     }
 
