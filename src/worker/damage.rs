@@ -393,6 +393,16 @@ mod tests {
     }
 
     #[test]
+    fn a_stored_box_of_segments_without_people_is_read() {
+        const STORED: &[u8] = b"\0\0\0\x29uuidframelane nobody{\"2\":[[0,9]]}\0\0\0\x29";
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), STORED).unwrap();
+        let mut expected = Damage::default();
+        expected.add_nobody(2, 0, 9);
+        assert_eq!(Damage::of(file.path()).unwrap(), expected);
+    }
+
+    #[test]
     fn damage_over_and_over_stays_bounded() {
         let mut damage = Damage::default();
         for n in 0..10_000_i64 {

@@ -194,6 +194,17 @@ mod tests {
     }
 
     #[test]
+    fn a_stored_preview_keeps_its_failures() {
+        const STORED: &str = concat!(
+            r#"{"version":1,"composition":{},"warnings":[{"path":"elements[0]","code":"text_too_long","message":"m","#,
+            r#""fails":true}],"public_url":"","is_preview":true}"#
+        );
+        let request = RequestObject::from_bytes(STORED.as_bytes()).unwrap();
+        assert!(request.is_preview && request.warnings[0].fails);
+        assert_eq!(request.to_bytes(), STORED);
+    }
+
+    #[test]
     fn a_stored_task_that_accepts_an_image_is_read() {
         const STORED: &str =
             r#"{"version":1,"composition":{},"warnings":[],"public_url":"","accepts_image":true}"#;

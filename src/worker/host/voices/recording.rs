@@ -170,6 +170,15 @@ mod tests {
         let recording = Recording::from_bytes(&bytes).unwrap();
         assert_eq!(recording.millis(), 2);
         assert_eq!(recording.to_bytes(), bytes);
+        let retake = VERSION_1.replace(
+            "false}",
+            r#"false,"is_final":true,"retaken_at":1799366400}"#,
+        );
+        let retake = Recording::from_bytes(&stored(&retake)).unwrap();
+        assert_eq!(
+            (retake.is_final, retake.retaken_at),
+            (true, Some(1_799_366_400))
+        );
         assert_eq!(Recording::from_bytes(&bytes.slice(..bytes.len() - 2)), None);
         assert_eq!(
             Recording::from_bytes(&stored(&VERSION_1.replacen('1', "2", 1))),
