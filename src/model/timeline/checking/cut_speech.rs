@@ -37,7 +37,7 @@ pub(crate) fn failures(
 }
 
 /// The earliest stated end around an element, and whose it is. Its own counts only if that is relative.
-fn stated_cut<'a>(
+pub(crate) fn stated_cut<'a>(
     timeline: &'a Timeline,
     requested: &RequestedLengths,
     element: &'a Element,

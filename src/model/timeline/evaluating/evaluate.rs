@@ -96,7 +96,7 @@ impl Timeline {
                     .and_then(|look| focus_in_box(look, area, size)),
                 ..self.moving(element, visual, placement, &group.rest, viewport, extent)?
             };
-            let at = self.nearest_moment(element, at)?;
+            let at = self.nearest_in(moving.span, at);
             pose = moving.pose(at)?;
             if let Some(written) = written {
                 let boundaries = self.text_boundaries.get(&element.index);
@@ -278,14 +278,23 @@ impl Timeline {
 
     /// `at`, or the first or last moment at which a frame shows the element if it is not there then.
     pub(crate) fn nearest_moment(&self, element: &Element, at: MediaTime) -> Option<MediaTime> {
-        let ((start, end), rate) = (self.span(element)?, self.composition.frame_rate);
+        Some(self.nearest_in(self.span(element)?, at))
+    }
+
+    /// The same for a span.
+    pub(crate) fn nearest_in(
+        &self,
+        (start, end): (MediaTime, MediaTime),
+        at: MediaTime,
+    ) -> MediaTime {
         // Only near the end is the costlier frame arithmetic needed.
         if at.as_f64() + 0.01 < end.as_f64() {
-            return Some(at.max(start));
+            return at.max(start);
         }
+        let rate = self.composition.frame_rate;
         let after = end.next_frame(rate);
         let last = after - MediaTime::of_frame(FrameIndex(1), rate);
-        Some(if at < end.min(after) { at } else { last }.max(start))
+        if at < end.min(after) { at } else { last }.max(start)
     }
 
     pub(crate) fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {

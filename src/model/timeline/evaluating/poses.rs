@@ -85,7 +85,7 @@ impl Timeline {
                 extent,
             )?
         };
-        let pose = moving.pose(self.nearest_moment(animated, at)?)?;
+        let pose = moving.pose(self.nearest_in(moving.span, at))?;
         Some(zoom_as_scale(animated, pose))
     }
 
@@ -108,7 +108,7 @@ impl Timeline {
             height: bottom - top,
             motions: &visual.motion,
             animations: &self.composition.custom_animations,
-            span: self.span(animated)?,
+            span: self.motion_span(animated)?,
             output_end: self.cut_end(animated),
             focus: None,
             centres_focus: animated.follows_face(),

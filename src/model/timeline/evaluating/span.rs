@@ -74,10 +74,17 @@ impl Timeline {
     /// When the element is there: from its `time` to its end, which may lie after the
     /// output's. Nothing when its source is not known.
     pub fn span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
-        let (start, end) = self.own_span(element)?;
         // A scene's end also cuts its elements off, so its hold is among `holds`.
+        match element.scene() {
+            Some(_) => self.own_span(element),
+            None => self.motion_span(element),
+        }
+    }
+
+    /// The span of an element's motions, which includes an automatic hold.
+    pub(crate) fn motion_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
+        let (start, end) = self.own_span(element)?;
         let held = self.auto_holds.get(&element.index);
-        let held = held.filter(|_| element.scene().is_none());
         Some((start, held.copied().unwrap_or(end)))
     }
 

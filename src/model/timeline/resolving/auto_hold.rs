@@ -65,14 +65,11 @@ fn add(timeline: &mut Timeline, mut ends: Ends) {
     timeline.auto_holds.extend(ends);
 }
 
-/// A scene is held as a still of its last frame, which an exit leaves empty.
 fn can_hold(element: &Element) -> bool {
     element.is_visible()
+        && element.visual().is_some()
         && !element.refuses_hold()
         && !hold::is_captions(element)
-        && element
-            .visual()
-            .is_some_and(|visual| element.scene().is_none() || !has_exit(visual))
 }
 
 /// Whether a hold can fill a gap with this shot.

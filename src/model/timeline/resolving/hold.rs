@@ -248,13 +248,16 @@ pub(crate) fn frozen_time(timeline: &Timeline, video: &Element, at: MediaTime) -
         .unwrap_or(at)
 }
 
-/// Whether the frame at `at` has an element, and neither a motion nor a transition removes that later.
+/// Whether the frame at `at` has an element, and neither a motion nor a transition removes that later. The exit of a scene
+/// with an automatic hold waits for the end of that.
 pub(crate) fn stays(timeline: &Timeline, element: &Element, at: MediaTime) -> bool {
     let mut passages = timeline.passages.iter();
+    let is_held_scene =
+        element.scene().is_some() && timeline.auto_holds.contains_key(&element.index);
     timeline.drawn_at(element, at).is_some()
         && element
             .visual()
-            .is_some_and(|visual| !motions::has_exit(visual))
+            .is_some_and(|visual| is_held_scene || !motions::has_exit(visual))
         && passages.all(|passage| passage.from != element.index)
 }
 

@@ -127,3 +127,26 @@ fn the_highest_fitted_speed_must_not_cut_words() {
     }
     assert_eq!(verdict(&lasting(2.0, voice(fit())), "Pending"), WARNS);
 }
+
+#[test]
+fn a_stated_length_must_not_cut_a_fitted_recording() {
+    // At speed 1.25, it is audible until 3.2 s.
+    let fit = || json!({"duration": 4, "fit_speed": {"max": 1.5}});
+    let recording = |fields| with(media("audio", fit()), fields);
+    let plain = || recording(json!({}));
+    let in_scene = |seconds| json!({"elements": [scene(json!({"duration": seconds}), &[plain()])]});
+    for (body, fails) in [
+        (lasting(3.0, plain()), true),
+        (lasting(3.0, recording(json!({"volume": 10}))), true),
+        (lasting(4.0, recording(json!({"time": 1}))), true),
+        (in_scene(3.0), true),
+        (in_scene(3.3), false),
+        (lasting(3.3, plain()), false),
+        (lasting(3.0, recording(json!({"loop": true}))), false),
+        (lasting(3.0, recording(json!({"muted": true}))), false),
+        (lasting(3.0, media("video", fit())), false),
+        (json!({"window": {"to": 2}, "elements": [plain()]}), false),
+    ] {
+        assert_eq!(verdict(&body, "Reported") == FAILS, fails, "{body}");
+    }
+}

@@ -332,6 +332,16 @@ fn a_held_scene_shows_and_plays_nothing_beyond_its_duration() {
 }
 
 #[test]
+fn the_exit_of_a_held_scene_moves_to_the_end_of_the_hold() {
+    let body = |seconds: u32| {
+        let length = json!({"duration": seconds});
+        let inner = [photo(length.clone()), title(length.clone())];
+        json!({"elements": [scene(with(fade_out(), length), &inner), speech(json!({}))]})
+    };
+    assert_same(&body(2), &body(5));
+}
+
+#[test]
 fn a_redaction_covers_the_whole_hold() {
     let bar = block(json!({"id": "bar", "duration": 2, "width": 90, "height": 90, "z_index": 1}));
     let filter = with(bar.clone(), json!({"backdrop_pixelate": 9}));
@@ -347,6 +357,13 @@ fn a_redaction_covers_the_whole_hold() {
             json!([bar, scene(five(), &[plain()])]),
             json!([bar, scene(isolated, &[plain()])]),
             json!([bar, scene(json!({}), &[plain()]), voice()]),
+            json!([bar, scene(fade_out(), &[plain()]), voice()]),
+            json!([scene(fade_out(), &[bar.clone(), plain()]), voice()]),
+            json!([
+                with(bar.clone(), fade_out()),
+                scene(fade_out(), &[plain()]),
+                voice()
+            ]),
             json!([
                 scene(json!({"duration": 3}), &[bar.clone(), plain()]),
                 voice()

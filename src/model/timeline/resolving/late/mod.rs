@@ -140,6 +140,7 @@ fn settle_all<'a>(
     let Decision {
         numbers, warnings, ..
     } = decision;
+    let requested = timeline.requested_lengths();
     numbers.seconds = fields.phrases.iter().map(Phrase::zero).collect();
     for fit in &fields.fits {
         speed::apply(timeline, fit, listen);
@@ -175,6 +176,7 @@ fn settle_all<'a>(
         let clip = timeline.composition.elements[fit.element].clip();
         numbers.speeds.push(clip.map_or(1.0, |clip| clip.speed));
         warnings.extend(speed::cut_off(timeline, fit, speech, listen));
+        warnings.extend(speed::cut_from_outside(timeline, fit, &requested, listen));
     }
     Ok(())
 }

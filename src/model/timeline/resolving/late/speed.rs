@@ -6,6 +6,8 @@ use crate::composition::{Clip, Element, Warning, WarningCode};
 use crate::speech::{Span, Speech, Timing, negligible_tail};
 use crate::timeline::Timeline;
 use crate::timeline::captioning::cues::millis;
+use crate::timeline::checking::cut_speech::stated_cut;
+use crate::timeline::resolving::relative::RequestedLengths;
 
 /// A clip that needs a speed from this to 1 is not stretched.
 const NEGLIGIBLE: f64 = 0.99;
@@ -42,35 +44,20 @@ fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Opti
     let clip = element.clip()?;
     let whole = rounded(exact(timeline, element)?);
     let is_video = element.visual().is_some();
-    let is_music = element.utterance().is_none()
-        && (clip.repeats || clip.duck.is_some() || is_video && timeline.is_background(element));
-    if whole <= fit.max || is_music || !element.is_visible() || timeline.gain(element) <= 0.0 {
+    if whole <= fit.max || !may_have_speech(timeline, element) {
         return None;
     }
     let certain = |speed| Needed {
         speed,
         is_certain: true,
     };
-    let (source, info) = timeline.source_of(element.index)?;
     let (start, end) = timeline.trim(element)?;
     let duration = element.common().duration?;
     let cut = start + duration.times(fit.max);
-    let reach = MediaTime::from_f64(FittedClip::TAIL_SECONDS);
-    let continues = end > cut + reach;
-    if !is_video && (continues || clip.repeats) {
+    if !is_video && (end > cut + reach() || clip.repeats) {
         return Some(certain(whole));
     }
-    let milliseconds = |time: MediaTime| i64::try_from(time.round_to(1000)).ok();
-    let last = listen(Tail {
-        source,
-        track: info.sound(clip.audio_track.as_ref())?.track,
-        span: (
-            milliseconds(start.max(cut - reach))?,
-            milliseconds(end.min(cut + reach))?,
-        ),
-        is_speech_only: is_video,
-    });
-    match last.map(millis) {
+    match listen(tail(timeline, element, cut)?).map(millis) {
         Some(last) if is_video => (last > cut + Clip::max_hold()).then(|| certain(whole)),
         Some(last) => Some(certain(rounded(
             (last.min(end) - start).as_f64() / duration.as_f64(),
@@ -80,6 +67,37 @@ fn for_speech(timeline: &Timeline, fit: &FittedClip, listen: Listen<'_>) -> Opti
             is_certain: false,
         }),
     }
+}
+
+/// Whether a clip is audible, and not known to be music.
+fn may_have_speech(timeline: &Timeline, element: &Element) -> bool {
+    let is_music = element.utterance().is_none()
+        && (element
+            .clip()
+            .is_some_and(|clip| clip.repeats || clip.duck.is_some())
+            || element.visual().is_some() && timeline.is_background(element));
+    !is_music && element.is_visible() && timeline.gain(element) > 0.0
+}
+
+/// How far from a cut the audio is measured.
+fn reach() -> MediaTime {
+    MediaTime::from_f64(FittedClip::TAIL_SECONDS)
+}
+
+/// The audio around the source time `cut`.
+fn tail(timeline: &Timeline, element: &Element, cut: MediaTime) -> Option<Tail> {
+    let (source, info) = timeline.source_of(element.index)?;
+    let (start, end) = timeline.trim(element)?;
+    let milliseconds = |time: MediaTime| i64::try_from(time.round_to(1000)).ok();
+    Some(Tail {
+        source,
+        track: info.sound(element.clip()?.audio_track.as_ref())?.track,
+        span: (
+            milliseconds(start.max(cut - reach()))?,
+            milliseconds(end.min(cut + reach()))?,
+        ),
+        is_speech_only: element.visual().is_some(),
+    })
 }
 
 /// Whether only its level or its keyframes suggest that a clip is music.
@@ -158,4 +176,35 @@ pub(super) fn cut_off(
         fit.max
     );
     Some(Warning::of(element.path(), code, message))
+}
+
+/// A failure if the `duration` of a scene or of the composition cuts a fitted recording while that is audible.
+pub(super) fn cut_from_outside(
+    timeline: &Timeline,
+    fit: &FittedClip,
+    requested: &RequestedLengths,
+    listen: Listen<'_>,
+) -> Option<Warning> {
+    let element = &timeline.composition.elements[fit.element];
+    let (clip, common) = (element.clip()?, element.common());
+    let is_recording = element.visual().is_none() && element.utterance().is_none();
+    let (cut, owner) = stated_cut(timeline, requested, element)?;
+    let own_end = common.time + common.duration?;
+    if !is_recording || !may_have_speech(timeline, element) || own_end <= cut + negligible_tail() {
+        return None;
+    }
+    let (start, end) = timeline.trim(element)?;
+    let source_cut = start + (cut - common.time).max(MediaTime::ZERO).times(clip.speed);
+    let last = if end > source_cut + reach() {
+        end
+    } else {
+        millis(listen(tail(timeline, element, source_cut.min(end))?)?).min(end)
+    };
+    (last > source_cut + negligible_tail().times(clip.speed)).then(|| {
+        let message = format!(
+            "the audio is fitted to end at {own_end}, but the duration of {owner} cuts it off at {cut}; raise that \
+             duration, or give the audio \"duration\": \"end\""
+        );
+        Warning::of(element.path(), WarningCode::SpeechCutOff, message)
+    })
 }
