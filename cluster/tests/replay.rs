@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 use cluster::State;
 use cluster::codec;
-use cluster::command::{Command, Stamped};
+use cluster::command::{Command, Outcome, Rejection, Stamped};
 use cluster::model::{Day, JobId, Level, LogIndex, WorkspaceStatus};
 use cluster::state::{Deletion, Wait};
 use proptest::strategy::{Strategy, ValueTree};
@@ -40,6 +40,7 @@ fn write(path: &PathBuf, level: Level) {
             .current();
         let mut state = State::default();
         let mut is_typical = false;
+        let mut has_blocked_purge = false;
         let mut entries = Vec::new();
         for (index, step) in (1..).zip(&steps) {
             let mut stamped = step.command(&state);
@@ -67,7 +68,8 @@ fn write(path: &PathBuf, level: Level) {
             // The commands that came later are rare in these histories.
             is_typical |= stamped.command.first_level() == level.min(Level(2));
             entries.push(stamped.encode().expect("a command encodes"));
-            state.apply(LogIndex(index), stamped);
+            let outcome = state.apply(LogIndex(index), stamped);
+            has_blocked_purge |= matches!(outcome, Outcome::Rejected(Rejection::FileInUse { .. }));
         }
         if level == Level(8) {
             // Half of the snapshots hold each kind of deletion.
@@ -166,6 +168,9 @@ fn write(path: &PathBuf, level: Level) {
                     .values()
                     .any(|job| job.delivery_error().is_some()),
             };
+        }
+        if level == Level::READERS {
+            is_typical = has_blocked_purge;
         }
         if is_typical && state.level == level {
             let snapshot = cluster::state::encode(&state).expect("a state encodes");

@@ -25,7 +25,7 @@ use std::path::PathBuf;
 
 use cluster::command::*;
 use cluster::model::*;
-use fixture_names::name;
+use fixture_names::{name, with_readers};
 
 fn object(name: &str) -> ObjectRef {
     ObjectRef {
@@ -565,7 +565,7 @@ fn path(name: &str) -> PathBuf {
 fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
     let is_updating = std::env::var_os("UPDATE_FIXTURES").is_some();
     let all = commands().into_iter().chain(later_commands());
-    for (fixture, command) in all
+    let all = all
         .chain(commands_of_level_1())
         .chain(commands_of_level_8())
         .chain(level_9::commands())
@@ -574,8 +574,8 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
         .chain(level_15::commands(BatchId(300), "input", JobId(4)))
         .chain(level_16::commands())
         .chain(level_23::commands())
-        .chain(level_10::commands(&cluster::State::default(), [0; 4]))
-    {
+        .chain(level_10::commands(&cluster::State::default(), [0; 4]));
+    for (fixture, command) in with_readers(all.collect()) {
         // One command may have several files, one for each of its shapes.
         assert!(fixture.starts_with(name(&command)), "{fixture}");
         let stamped = Stamped {

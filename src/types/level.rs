@@ -10,7 +10,7 @@ use super::Level;
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(24);
+    pub const NEWEST: Self = Self(25);
     /// The level of the previous release. Below it, a cluster only replays its log and waits for the raise.
     pub const SERVING: Self = Self(22);
     /// The level of a new log, and of builds without levels.
@@ -84,6 +84,8 @@ impl Level {
     pub const FORMER_KEYS: Self = Self(23);
     /// A row that fails for its own values does not count towards the early failures of its batch.
     pub const ROW_FAILURES: Self = Self(24);
+    /// A render is not purged while unfinished work reads its files, and a batch's retry has the links of its original.
+    pub const READERS: Self = Self(25);
 
     /// The level, if this build supports it.
     ///

@@ -8,17 +8,21 @@
 mod batch;
 mod erasure;
 mod outcome;
+mod reader;
 mod retention;
 mod round;
 mod stamped;
 mod webhooks;
 mod workspace_erasure;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
 pub use erasure::InputReplacement;
 pub use outcome::{BatchOutcome, Granted, Outcome, Rejection, RoundOutcome};
+pub use reader::NewReader;
 pub use retention::{Retention, Trim};
 pub use round::{AttemptCost, Grant, Release, ReleaseCause, Report, Round};
 pub use stamped::Stamped;
@@ -304,6 +308,8 @@ pub enum Command {
         /// Its workspace.
         workspace: String,
     },
+    /// Creates work whose sources are files of these renders. They cannot be purged until it has finished.
+    CreateReader(NewReader, BTreeSet<JobId>),
 }
 
 impl Command {
@@ -337,6 +343,7 @@ impl Command {
                 | Self::PurgeBatch { .. }
                 | Self::EraseRow { .. }
                 | Self::RetryBatch { .. }
+                | Self::CreateReader(..)
                 | Self::Reseal(_)
         )
     }
@@ -414,6 +421,7 @@ impl Command {
             | Self::ContinueErasure { .. }
             | Self::EraseWorkspace { .. } => Level::WORKSPACES,
             Self::Redeliver { .. } => Level::REDELIVERY,
+            Self::CreateReader(..) => Level::READERS,
             Self::CreateEndpoint(endpoint)
                 if endpoint.events.contains(&EventKind::RenderDeliveryFailed) =>
             {

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::RecordId;
 use crate::model::{
     AssetId, BatchId, Epoch, FrameRange, Generation, JobId, ProjectId, RunNumber, TaskRef,
 };
@@ -171,4 +172,12 @@ pub enum Rejection {
     /// The render has no failed delivery, or was purged.
     #[error("render has no failed delivery to retry")]
     NothingToRedeliver,
+    /// Unfinished work has a file of the render as a source.
+    #[error("{render} is a source of unfinished work")]
+    FileInUse {
+        /// The render.
+        render: JobId,
+        /// That work.
+        reader: RecordId,
+    },
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::{AssetId, BatchId, JobId, ProjectId};
 
 /// A record of a workspace that may have files in the object store.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum RecordId {
     /// A render, task or transfer.
     Job(JobId),

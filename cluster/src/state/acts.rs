@@ -157,8 +157,10 @@ impl State {
         acts
     }
 
-    /// Applies a command to the state of a backup, as its next log entry and at its time.
+    /// Applies a command to the state of a backup, as its next log entry and at its time. No reader blocks a purge, because
+    /// the files are gone already.
     pub fn amend(&mut self, command: Command) -> Outcome {
+        self.release_files(&command);
         let stamped = Stamped {
             at: self.now,
             ran: None,

@@ -6,7 +6,7 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Deletion, State};
-use crate::command::{Outcome, Rejection};
+use crate::command::{Outcome, RecordId, Rejection};
 use crate::model::{
     BatchId, DestinationStatus, EventKind, JobError, JobId, JobStatus, Level, LogTime, NewBatch,
     NewRender, ObjectRef, Origin, Seq, Subject, Target,
@@ -352,6 +352,9 @@ impl State {
             return Outcome::Rejected(Rejection::DestinationPending);
         }
         let jobs: Vec<_> = renders.iter().map(|job| job.id).collect();
+        if let Some(rejection) = self.file_in_use(&jobs.iter().copied().collect()) {
+            return Outcome::Rejected(rejection);
+        }
         if let Some(batch) = self
             .library
             .batches
@@ -374,8 +377,14 @@ impl State {
     /// Removes the batches that finished before `time`.
     pub(super) fn sweep_batches(&mut self, time: LogTime) {
         for id in self.batches_finished_before(time) {
-            self.library.batches.remove(&id);
+            self.forget_batch(id);
         }
         self.sweep_library_keys();
+    }
+
+    /// The only way in which a batch leaves the state.
+    pub(super) fn forget_batch(&mut self, id: BatchId) {
+        self.library.batches.remove(&id);
+        self.readers.remove(&RecordId::Batch(id));
     }
 }

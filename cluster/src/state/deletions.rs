@@ -5,7 +5,7 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use super::State;
-use crate::command::{Outcome, Rejection};
+use crate::command::{Outcome, RecordId, Rejection};
 use crate::model::{
     AssetId, BatchId, DestinationStatus, JobId, JobStatus, Level, LogIndex, ObjectRef,
 };
@@ -54,6 +54,16 @@ impl State {
     }
 
     pub(super) fn purge_render(&mut self, id: JobId, workspace: String) -> Outcome {
+        if self.owner_of(RecordId::Job(id)) == Some(&workspace)
+            && !self.is_purged(id)
+            && let Some(rejection) = self.file_in_use(&[id].into())
+        {
+            return Outcome::Rejected(rejection);
+        }
+        self.purge_even_if_used(id, workspace)
+    }
+
+    pub(super) fn purge_even_if_used(&mut self, id: JobId, workspace: String) -> Outcome {
         let job = self.jobs.get(&id);
         let Some(job) = job.filter(|job| !job.is_transfer() && job.workspace == workspace) else {
             return Outcome::Rejected(Rejection::UnknownJob);

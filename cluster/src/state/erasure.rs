@@ -35,7 +35,7 @@ impl State {
         if self.input_of(id) != replacement.as_ref().map(|new| &new.previous) {
             return Outcome::Rejected(Rejection::StaleVersion);
         }
-        let outcome = self.purge_render(job, workspace.clone());
+        let outcome = self.purge_even_if_used(job, workspace.clone());
         if outcome != Outcome::Accepted {
             return outcome;
         }
@@ -89,7 +89,11 @@ impl State {
         }
         let workspace = new.workspace.clone();
         let inherited = new.inherited.clone();
+        let id = new.id;
         let outcome = self.create_batch(new, erased);
+        if outcome == Outcome::Accepted && !is_repeated && self.level >= Level::READERS {
+            self.inherit_links(id, *source);
+        }
         if outcome == Outcome::Accepted && !is_repeated && self.level >= Level::REDELIVERY {
             for (_, render) in inherited {
                 // It rejects all but the failed deliveries.

@@ -8,6 +8,7 @@ use super::fail::MAX_FAILURES;
 use super::losses::FATAL_LOSSES;
 use super::reopen::MAX_REOPENS;
 use super::{HISTORY_LEN, Index, Job, State, Task, TaskPhase};
+use crate::command::RecordId;
 use crate::model::{
     AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, Level, TaskKind,
     WorkspaceStatus,
@@ -43,6 +44,19 @@ pub(super) fn check_records(state: &State) -> Result<(), Violation> {
             state.active.contains_key(id) && state.level >= Level::FAULTS,
             "only unfinished jobs have setbacks, from level 19 on",
             id,
+        )?;
+    }
+    for reader in state.readers.keys() {
+        let is_kept = match reader {
+            RecordId::Job(id) => state.active.contains_key(id),
+            RecordId::Asset(id) => state.open_assets.contains_key(id),
+            RecordId::Batch(id) => state.library.batches.contains_key(id),
+            RecordId::Project(_) => false,
+        };
+        require(
+            is_kept && state.level >= Level::READERS,
+            "only batches and unfinished jobs and assets are readers, from level 25 on",
+            &format_args!("{reader:?}"),
         )?;
     }
     let mut epochs = BTreeSet::new();

@@ -29,6 +29,7 @@ mod plan;
 mod priority;
 mod projects;
 mod queues;
+mod readers;
 mod release;
 mod reopen;
 mod replan;
@@ -84,10 +85,11 @@ use index::Index;
 use journal::Journal;
 pub use journal::{AttemptEnd, JobEvent};
 use queues::Place;
+use readers::Links;
 use side_effects::SideEffect;
 use workspaces::Tenants;
 
-use crate::command::{Command, Outcome, Rejection, Stamped};
+use crate::command::{Command, Outcome, RecordId, Rejection, Stamped};
 use crate::model::{
     Admission, ApiKey, Asset, AssetId, Boot, Day, DayUsage, Delivery, DeliveryId, Digest, Endpoint,
     EndpointId, Epoch, JobId, JobKind, KeyId, KeyRestrictions, Label, Level, LogIndex, LogTime,
@@ -172,6 +174,9 @@ pub struct State {
     /// Whether an API key has been removed. Snapshots append it from level 23 on.
     #[serde(skip)]
     pub(crate) has_former_key: bool,
+    /// The work whose sources are files of earlier renders. Snapshots append it from level 25 on.
+    #[serde(skip)]
+    pub(crate) readers: OrdMap<RecordId, Links>,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -254,11 +259,7 @@ impl State {
                 new.admission,
                 new.has_remote_sources,
             ),
-            Command::AdmitTask(new, task_type) => self.submit_as(
-                JobKind::Task(task_type),
-                new.admission,
-                new.has_remote_sources,
-            ),
+            Command::AdmitTask(new, task_type) => self.submit_task(new, task_type),
             Command::CreateAsset(new) => self.create_asset(new),
             Command::AssetArrived { asset, arrival } => self.asset_arrived(asset, arrival),
             Command::AbandonAsset { asset, workspace } => self.abandon_asset(asset, &workspace),
@@ -338,6 +339,7 @@ impl State {
                 erased,
             } => self.retry_batch(new, &source, &erased),
             Command::Redeliver { job, workspace } => self.redeliver(job, &workspace),
+            Command::CreateReader(new, renders) => self.create_reader(new, renders),
         };
         if let (Some(act), Outcome::Accepted) = (act, &outcome) {
             self.note_act(act);

@@ -1,7 +1,7 @@
 //! Retention of jobs and their idempotency rows: what is old enough goes, by log time alone.
 
 use super::State;
-use crate::command::{Outcome, Retention};
+use crate::command::{Outcome, RecordId, Retention};
 use crate::model::{JobId, LogTime};
 
 impl State {
@@ -34,6 +34,7 @@ impl State {
         }
         self.active.remove(&id);
         self.setbacks.remove(&id);
+        self.readers.remove(&RecordId::Job(id));
         self.deletions.purged.remove(&id);
         self.erased.remove(&id);
         self.library.origins.remove(&id);

@@ -2,6 +2,7 @@
 //! transfer jobs, usage. Written down while a command changes something, carried out before it ends.
 
 use super::State;
+use crate::command::RecordId;
 use crate::model::{
     AssetId, AssetKind, AssetStatus, Day, EventKind, JobId, JobStatus, Level, Seq, Subject, Target,
 };
@@ -38,6 +39,9 @@ impl State {
     }
 
     fn job_reached(&mut self, id: JobId, status: JobStatus, sequence: Seq) {
+        if status.is_terminal() {
+            self.readers.remove(&RecordId::Job(id));
+        }
         let Some((job, editor)) = self.open_job(id) else {
             return;
         };
@@ -80,6 +84,7 @@ impl State {
 
     fn asset_settled(&mut self, id: AssetId) {
         self.open_assets.remove(&id);
+        self.readers.remove(&RecordId::Asset(id));
         let Some(asset) = self.assets.get(&id).cloned() else {
             return;
         };

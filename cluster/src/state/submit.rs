@@ -7,8 +7,8 @@ use imbl::OrdMap;
 use super::{Job, JobEvent, State, Task, TaskPhase};
 use crate::command::{Outcome, Rejection};
 use crate::model::{
-    Admission, AssetStatus, AssetUse, DestinationStatus, JobError, JobKind, JobStatus, Level,
-    LogTime, TaskKind,
+    Admission, AssetStatus, AssetUse, DestinationStatus, JobError, JobKind, JobStatus, Label,
+    Level, LogTime, NewRender, TaskKind,
 };
 
 /// How long an idempotency key finds the job it admitted, in log time.
@@ -17,6 +17,11 @@ pub const IDEMPOTENCY_WINDOW_MILLIS: u64 = 24 * 60 * 60 * 1000;
 impl State {
     pub(super) fn submit(&mut self, admission: Admission, has_remote_sources: bool) -> Outcome {
         self.submit_as(JobKind::Render, admission, has_remote_sources)
+    }
+
+    pub(super) fn submit_task(&mut self, new: NewRender, task_type: Label) -> Outcome {
+        let kind = JobKind::Task(task_type);
+        self.submit_as(kind, new.admission, new.has_remote_sources)
     }
 
     pub(super) fn submit_as(

@@ -11,6 +11,7 @@ mod fetching;
 mod indexing;
 mod leasing;
 mod levels;
+mod readers;
 mod rendering;
 mod setbacks;
 mod stages;

@@ -6,7 +6,7 @@ use std::ops::Bound;
 use imbl::OrdMap;
 
 use super::State;
-use crate::command::{Outcome, Trim};
+use crate::command::{Outcome, RecordId, Trim};
 use crate::model::{Asset, AssetId, AssetKind, AssetStatus, Day};
 
 /// Whether an asset has the retention of failed assets. Probes do, because their results are of no use later.
@@ -74,6 +74,7 @@ impl State {
             self.forget_job(ingest);
         }
         self.open_assets.remove(&id);
+        self.readers.remove(&RecordId::Asset(id));
         if let Some(key) = self.index.asset_keys.of(id) {
             self.asset_keys.remove(key);
         }

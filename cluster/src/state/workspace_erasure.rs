@@ -42,7 +42,7 @@ impl State {
             .filter(move |record| self.owner_of(*record) == Some(workspace))
     }
 
-    fn owner_of(&self, record: RecordId) -> Option<&str> {
+    pub(super) fn owner_of(&self, record: RecordId) -> Option<&str> {
         let workspace = match record {
             RecordId::Job(id) => &self.jobs.get(&id)?.workspace,
             RecordId::Asset(id) => &self.assets.get(&id)?.new.workspace,
@@ -62,6 +62,7 @@ impl State {
             | Command::AdmitTranscription(new)
             | Command::AdmitTask(new, _) => &new.admission.submission.workspace,
             Command::CreateAsset(asset) => &asset.workspace,
+            Command::CreateReader(new, _) => new.record().1,
             Command::PutProject(version) => &version.workspace,
             Command::CreateBatch(batch) | Command::RetryBatch { new: batch, .. } => {
                 &batch.workspace
@@ -186,7 +187,7 @@ impl State {
                     self.forget_asset(id);
                 }
                 RecordId::Project(id) => _ = self.library.projects.remove(&id),
-                RecordId::Batch(id) => _ = self.library.batches.remove(&id),
+                RecordId::Batch(id) => self.forget_batch(id),
             }
         }
         self.journal.forget(&jobs);

@@ -1,6 +1,22 @@
 //! Names of the command fixtures.
 
+#[path = "level_25.rs"]
+mod level_25;
+
 use cluster::command::Command;
+use cluster::model::JobId;
+
+/// Adds the first command of each kind that can be a reader once more, as one.
+pub(crate) fn with_readers(mut all: Vec<(&str, Command)>) -> Vec<(&str, Command)> {
+    for (_, command) in all.clone() {
+        if let (Some(fixture), reader) = level_25::reading(command, [JobId(7)].into())
+            && all.iter().all(|(known, _)| *known != fixture)
+        {
+            all.push((fixture, reader));
+        }
+    }
+    all
+}
 
 /// The name that a command's fixture must have: adding a variant without one does not
 /// compile.
@@ -61,5 +77,6 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::EraseRow { .. } => "erase_row",
         Command::RetryBatch { .. } => "retry_batch",
         Command::Redeliver { .. } => "redeliver",
+        Command::CreateReader(..) => "create_reader",
     }
 }

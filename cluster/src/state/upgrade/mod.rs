@@ -28,8 +28,10 @@ const SECOND: u8 = 2;
 const WITH_LEVEL: u8 = 3;
 /// That of levels 19 to 22, which is also written for lower ones.
 const WITH_SETBACKS: u8 = 12;
-/// That from level 23 on.
+/// That of levels 23 and 24.
 const WITH_RENEWALS: u8 = 13;
+/// That from level 25 on.
+const WITH_READERS: u8 = 14;
 
 /// Encodes a state for a snapshot.
 ///
@@ -72,7 +74,10 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
         return codec::encode_version_into(&with_setbacks, WITH_SETBACKS, writer);
     }
     let with_renewals = (with_setbacks, extras::renewals(state), state.has_former_key);
-    codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer)
+    if state.level < Level::READERS {
+        return codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer);
+    }
+    codec::encode_version_into(&(with_renewals, &state.readers), WITH_READERS, writer)
 }
 
 /// Decodes a state that any build up to this one encoded, in small pieces up to the end of
@@ -93,7 +98,7 @@ pub(crate) fn decode_from(
     let mut state = match version {
         FIRST => Second::from(payload.read::<First>()?).into(),
         SECOND => payload.read::<Second>()?.into(),
-        WITH_LEVEL..=WITH_RENEWALS => read_state(&mut payload, version)?,
+        WITH_LEVEL..=WITH_READERS => read_state(&mut payload, version)?,
         _ => return Err(CodecError::UnknownVersion(version)),
     };
     payload.finish()?;
@@ -122,6 +127,7 @@ fn read_state(payload: &mut Payload<'_, impl Read>, version: u8) -> Result<State
                 state = extras::renew(state, payload.read()?);
                 state.has_former_key = payload.read()?;
             }
+            WITH_READERS => state.readers = payload.read()?,
             _ => return Err(CodecError::UnknownVersion(version)),
         }
     }

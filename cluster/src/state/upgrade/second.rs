@@ -136,6 +136,7 @@ impl From<Second> for State {
             tenants: Tenants::default(),
             setbacks: OrdMap::new(),
             has_former_key: false,
+            readers: OrdMap::new(),
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),
