@@ -193,6 +193,22 @@ impl World {
         )]);
     }
 
+    /// Has the origin of the job's source refuse its fetch, which is due again immediately.
+    pub(crate) fn refuse_fetch(&self, job: JobId) {
+        self.coordinator.apply(Command::RegisterNode(node()));
+        let epoch = self.grant(job, TaskKind::Fetch);
+        let failure = Failure {
+            code: Failure::ORIGIN.to_owned(),
+            message: "the server returned HTTP 502".to_owned(),
+            path: None,
+            permanent: false,
+        };
+        self.commit(vec![Report {
+            result: Err(failure),
+            ..report(job, TaskKind::Fetch, epoch, 0, TaskOutput::Fetched)
+        }]);
+    }
+
     /// Registers the node and grants it the job's prepare.
     pub(crate) async fn begin(&self, job: JobId) {
         let outcome = self

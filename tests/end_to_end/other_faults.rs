@@ -7,7 +7,7 @@ use chaos::api::list;
 use chaos::claim::Bench;
 use chaos::client::{Client, Keys};
 use chaos::cluster::Cluster;
-use chaos::origin::{Origin, RateLimit};
+use chaos::origin::{Origin, RateLimit, Trouble};
 use serde_json::{Value, json};
 
 use super::observe::{TIMEOUT, wait_until};
@@ -91,7 +91,6 @@ async fn renders_and_imports_wait_for_a_busy_origin() -> Result<()> {
                 .await?,
         );
     }
-    // Three attempts of each have nine requests.
     wait_until("more than three attempts are refused", async || {
         let job = server.api()?.job(&renders[0]).await?.0;
         ensure!(job["finished_at"].is_null(), "{job}");
@@ -109,6 +108,45 @@ async fn renders_and_imports_wait_for_a_busy_origin() -> Result<()> {
     ensure!(import["waiting_reason"].is_null(), "{import}");
     for id in &renders {
         completed(&client, id).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn broken_links_hold_up_neither_rows_nor_previews_of_their_host() -> Result<()> {
+    const BROKEN: usize = 16;
+    let turn = shared_turn().await?;
+    let origin = photo_host(&turn.bench).await?;
+    origin.trouble("broken.png", Trouble::Status(502));
+    let server = node().start().await?;
+    let client = Client::open(server.api()?);
+    let mut template = showing(["{{photo}}".to_owned()]);
+    template["variables"] = json!({"photo": {"type": "url"}});
+    let rows = (0..BROKEN + 3).map(|row| {
+        let name = if row < BROKEN { "broken" } else { "photo" };
+        json!({"photo": origin.url(&format!("{name}.png?{row}"))})
+    });
+    let batch = json!({"render_request": template, "rows": Vec::from_iter(rows)});
+    let batch = format!("/v1/batches/{}", client.make("/v1/batches", &batch).await?);
+    wait_until("the good rows complete", async || {
+        let rows = client.call("GET", &batch, None).await?.body["rows"].take();
+        ensure!(rows["failed"] == 0, "{rows}");
+        Ok(rows["completed"] == 3)
+    })
+    .await?;
+    until_waiting(&client, &batch).await?;
+
+    for number in 0..3 {
+        // Two new refusals pause the origin.
+        for link in 0..2 {
+            let broken = showing([origin.url(&format!("broken.png?{number}-{link}"))]);
+            let id = client.make("/v1/renders", &broken).await?;
+            until_waiting(&client, &format!("/v1/renders/{id}")).await?;
+        }
+        let good = photos(&origin, [100 + number]).to_string();
+        let api = server.api()?;
+        let preview = api.request("POST", "/v1/preview", &[], Some(good)).await?;
+        ensure!(preview.status == 200, "{}", preview.body);
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! Three faults at once: an origin limits its rate, a node lacks an encoder, and a render exceeds its pod's memory.
-//! Only that render may fail.
+//! Four concurrent faults: an origin limits its rate, a batch has broken links, a node lacks an encoder, and a render
+//! exceeds its pod's memory. Only that render may fail, and only the rows with those links may still wait.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -14,15 +14,18 @@ use super::busy_cluster::BusyCluster;
 use super::kind::{Effect, Measured};
 use crate::client::Client;
 use crate::node::Node;
-use crate::origin::{Origin, RateLimit};
+use crate::origin::{Origin, RateLimit, Trouble};
 use crate::plugins;
 
 const UNTIL_FAILED: &str = "until the render that kills its node had failed";
 const UNTIL_COMPLETED: &str = "until the renders of the limited origin had completed";
+const UNTIL_PASSED: &str = "until the good rows behind broken links had completed";
 
 /// The memory of a node with all its workers. A worker's own limit is higher.
 const POD_BYTES: u64 = 1200 << 20;
 const PHOTOS: u32 = 60;
+const GOOD_ROWS: usize = 20;
+const BROKEN: &str = "broken.png";
 /// The losses after which a render fails.
 const LOSSES: usize = 5;
 const LIMIT: Duration = Duration::from_secs(900);
@@ -46,6 +49,13 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
         has_retry_after,
     }));
     let killer_delay = Duration::from_millis(random.random_range(0..20_000));
+    let row_origin = Origin::start(&place).await?;
+    for origin in [&origin, &row_origin] {
+        origin.trouble(BROKEN, Trouble::Status(502));
+    }
+    let mut broken = vec![origin.url(BROKEN)];
+    let links = 0..random.random_range(1..=16);
+    broken.extend(links.map(|link| row_origin.url(&format!("{BROKEN}?{link}"))));
 
     let client = &busy.stranger;
     let is_over = AtomicBool::new(false);
@@ -57,13 +67,14 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
     let renders = async {
         let ended = tokio::try_join!(
             render_photos(client, &origin),
-            kill_nodes(client, killer_delay)
+            kill_nodes(client, killer_delay),
+            pass_broken_rows(client, &row_origin, &broken)
         );
         is_over.store(true, Ordering::Relaxed);
         anyhow::Ok(ended)
     };
     let (kills, ended) = tokio::try_join!(pods, renders)?;
-    let (completed, failed) = ended?;
+    let (completed, failed, passed) = ended?;
     let kills: usize = kills.into_iter().sum();
     // Its two segments can take two nodes at first.
     ensure!(
@@ -76,6 +87,7 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
     Ok(Effect::Done(Measured::from([
         (UNTIL_COMPLETED, completed),
         (UNTIL_FAILED, failed),
+        (UNTIL_PASSED, passed),
     ])))
 }
 
@@ -116,6 +128,34 @@ async fn render_photos(client: &Client, origin: &Origin) -> Result<Duration> {
         let render = client.ended(&id, LIMIT).await?;
         ensure!(render["status"] == "completed", "{render}");
     }
+    Ok(start.elapsed())
+}
+
+/// Renders a batch whose first rows have the `broken` links. The others must complete while all of those still wait.
+async fn pass_broken_rows(client: &Client, origin: &Origin, broken: &[String]) -> Result<Duration> {
+    let start = Instant::now();
+    let good = (0..GOOD_ROWS).map(|row| origin.url(&format!("photo.png?{row}")));
+    let urls = broken.iter().cloned().chain(good);
+    let batch = json!({
+        "render_request": {
+            "variables": {"photo": {"type": "url"}}, "width": 160, "height": 90, "priority": 0,
+            "elements": [{"type": "image", "source_url": "{{photo}}", "duration": 0.4}],
+        },
+        "rows": Vec::from_iter(urls.map(|url| json!({"photo": url}))),
+    });
+    let path = format!("/v1/batches/{}", client.make("/v1/batches", &batch).await?);
+    loop {
+        let batch = client.call("GET", &path, None).await?.body;
+        let failed = batch["rows"]["failed"].as_u64().unwrap_or(0);
+        ensure!(failed == 0 && start.elapsed() < LIMIT, "{batch}");
+        if batch["rows"]["completed"] == GOOD_ROWS {
+            ensure!(batch["finished_at"].is_null(), "{batch}");
+            break;
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+    ensure!(origin.requests(BROKEN) > 0, "no broken link was requested");
+    // The batch stays, so that its retries disturb the rest of the run.
     Ok(start.elapsed())
 }
 

@@ -13,6 +13,7 @@ const WAITING: Record<string, string> = {
   speech_provider: "Rows wait for a speech provider",
   provider_unavailable: "A speech provider is unavailable",
   provider_rate_limited: "A speech provider limits the rate",
+  source_unavailable: "Rows wait for the origin of a source",
   quota_exceeded: "The workspace has used its quota",
   queue_full: "The queue is full",
   storage_full: "The storage is full",

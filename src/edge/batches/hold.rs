@@ -1,11 +1,12 @@
 //! How many unfinished rows a workspace may have.
 //!
-//! A row is stalled while it waits for a provider, an origin, a model or an upload. Such rows are limited separately, so that they
-//! hold up only the batches that would add more of them.
+//! A row is stalled while it waits for a provider, a model or an upload. Such rows are limited separately, so that they
+//! hold up only the batches that would add more of them. A row that waits for an origin may just have a broken link, so
+//! it counts only against the queue.
 
 use cluster::State;
 use cluster::model::{JobStatus, NodeState, WorkspaceStatus};
-use cluster::state::RenderBatch;
+use cluster::state::{Job, RenderBatch, Wait};
 
 use crate::access::{awaits_provider, awaits_stage, will_call_provider};
 use crate::context::Edge;
@@ -21,6 +22,7 @@ pub(super) enum Hold {
     Capacity,
     EarlierBatch,
     SpeechProvider,
+    Origin,
 }
 
 impl Hold {
@@ -32,6 +34,7 @@ impl Hold {
             Self::Capacity => "capacity",
             Self::EarlierBatch => "earlier_batch",
             Self::SpeechProvider => "speech_provider",
+            Self::Origin => Wait::Origin.name(),
         }
     }
 }
@@ -49,9 +52,13 @@ struct Unfinished {
     all: Count,
     /// Rows that are not stalled.
     runnable: Count,
-    /// Rows that are stalled or will call a provider, and all of the batch's own.
+    /// Rows that are stalled or will call a provider, and all of the batch's own. Those that wait for an origin are only
+    /// `queued`.
     slow: Count,
     awaiting_provider: usize,
+    awaiting_origin: usize,
+    /// Whether a row of this batch waits for an origin.
+    has_own_origin_wait: bool,
     /// Whether the batch's next row is likely to stall.
     is_slow_batch: bool,
 }
@@ -66,8 +73,14 @@ impl Unfinished {
         for other in batches_of(state, &batch.new.workspace) {
             let is_own = other.new.id == batch.new.id;
             for job in other.running.iter().filter_map(|id| state.jobs.get(id)) {
-                let is_stalled =
-                    !job.waits_on.is_empty() || awaits_stage(job) || state.is_paused(job);
+                if awaits_origin(state, job) {
+                    rows.all.queued += 1;
+                    rows.slow.queued += 1;
+                    rows.awaiting_origin += 1;
+                    rows.has_own_origin_wait |= is_own;
+                    continue;
+                }
+                let is_stalled = !job.waits_on.is_empty() || awaits_stage(job);
                 let is_slow = is_stalled || will_call_provider(edge, job);
                 let add_to = |count: &mut Count| {
                     count.rows += 1;
@@ -88,6 +101,11 @@ impl Unfinished {
     }
 }
 
+/// Whether the job, or an import that it uses, was refused by an origin. That holds during its retries too.
+fn awaits_origin(state: &State, job: &Job) -> bool {
+    state.wait_of(job) == Some(Wait::Origin)
+}
+
 fn batches_of<'a>(state: &'a State, workspace: &'a str) -> impl Iterator<Item = &'a RenderBatch> {
     let batches = state.library.unfinished().map(|batch| &**batch);
     batches.filter(move |batch| batch.new.workspace == workspace)
@@ -104,7 +122,7 @@ pub(crate) fn rows_awaiting_capacity(edge: &Edge, state: &State, batch: &RenderB
         return 0;
     }
     match hold(edge, state, batch) {
-        None | Some(Hold::Suspended | Hold::FirstRow | Hold::SpeechProvider) => 0,
+        None | Some(Hold::Suspended | Hold::FirstRow | Hold::SpeechProvider | Hold::Origin) => 0,
         Some(Hold::Capacity | Hold::EarlierBatch) => waiting_rows(batch),
     }
 }
@@ -115,7 +133,8 @@ pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<Ho
         return Some(Hold::Suspended);
     }
     // Concurrent cache misses would each render the segments that all rows share.
-    if batch.completed == 0 && !batch.running.is_empty() {
+    let mut running = batch.running.iter().filter_map(|id| state.jobs.get(id));
+    if batch.completed == 0 && running.any(|job| !awaits_origin(state, job)) {
         return Some(Hold::FirstRow);
     }
     let slots = state
@@ -125,10 +144,14 @@ pub(super) fn hold(edge: &Edge, state: &State, batch: &RenderBatch) -> Option<Ho
         .map(|node| node.slots as usize);
     let window = MIN_WINDOW.max(2 * slots.sum::<usize>());
     let queue = edge.config().limits.queued_per_workspace.max(1);
-    let is_full = |count: &Count| count.rows >= window || count.queued >= (queue / 2).max(1);
+    let half_queue = (queue / 2).max(1);
+    let is_full = |count: &Count| count.rows >= window || count.queued >= half_queue;
     let rows = Unfinished::of(edge, state, batch);
+    if rows.has_own_origin_wait && rows.awaiting_origin >= half_queue {
+        return Some(Hold::Origin);
+    }
     let is_behind_slow_rows = rows.is_slow_batch && is_full(&rows.slow);
-    if is_behind_slow_rows && 2 * rows.awaiting_provider > rows.slow.rows {
+    if is_behind_slow_rows && 2 * rows.awaiting_provider > rows.slow.rows + rows.awaiting_origin {
         return Some(Hold::SpeechProvider);
     }
     // The last quarter of the queue is for single renders.

@@ -23,6 +23,7 @@ use super::guard::{Guard, NoWay};
 use super::gzip::{Decoder, is_gzip};
 use super::pace::Pace;
 use super::partial::{Partial, is_whole};
+use super::pauses::{Patience, is_busy};
 use super::progress::Meter;
 use super::validators::Known;
 use super::{FetchLimits, ahead, retry_after};
@@ -46,6 +47,7 @@ pub(super) struct Download<'a> {
     pub(super) cookies: Jar,
     /// The only bytes that are requested, and the `ETag` for `If-Range`. Any other response than a 206 is an error.
     pub(super) range: Option<(Range<u64>, Option<String>)>,
+    pub(super) patience: Patience,
     /// Receives the download, paused after its first bytes, if range requests could replace it.
     pub(super) pause: Mutex<Option<oneshot::Sender<Paused>>>,
     pub(super) meter: &'a dyn Meter,
@@ -131,7 +133,12 @@ impl Download<'_> {
             // Each costs half a minute. Where there is little to resume, or the next try was slow
             // as well, the task's next attempt comes later, and perhaps from another node.
             let is_hopeless = is_slow && (was_slow || partial.resumable() < WORTHWHILE);
-            let is_deferred = asked.is_some_and(|asked| asked > LONGEST_SLEEP);
+            // Without bytes or a validator, a retry here gains nothing over the requester's own.
+            let is_resumed = self.patience == Patience::Resumes
+                && matches!(error, FetchError::Unavailable { status, .. } if is_busy(status, asked))
+                && partial.length() == 0
+                && known.is_none();
+            let is_deferred = is_resumed || asked.is_some_and(|asked| asked > LONGEST_SLEEP);
             if tries_left == 0 || !error.is_worth_retrying() || is_hopeless || is_deferred {
                 return Err(error);
             }

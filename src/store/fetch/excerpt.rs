@@ -12,12 +12,11 @@ use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use tokio_util::io::ReaderStream;
-use url::Url;
 
 use super::answer::Answer;
-use super::download::Downloaded;
+use super::download::{Download, Downloaded};
 use super::progress::Meter;
-use super::{FetchError, Fetcher, Scratch, share};
+use super::{FetchError, Fetcher, Requester, Scratch, share};
 use crate::blocks::BlockIndex;
 use crate::sha256::Sha256;
 use crate::source_cache::Pinned;
@@ -123,7 +122,7 @@ impl Fetcher {
     /// [`FetchError`], after all retries.
     pub async fn fetch_wanted(
         &self,
-        workspace: &str,
+        requester: Requester<'_>,
         url: &str,
         wanted: Option<&dyn Wanted>,
         scratch: &Path,
@@ -131,15 +130,17 @@ impl Fetcher {
     ) -> Result<(ObjectRef, Digest), FetchError> {
         let (admitted, mut object) = (self.guard.admit(url)?, None);
         if let Some(wanted) = wanted.filter(|_| share::direct(&admitted).is_none()) {
-            let _turn = self.turn(workspace, &admitted, progress).await?;
+            let _turn = self.turn(requester, &admitted, progress).await?;
+            let mut download = self.download(admitted, None, progress);
+            download.patience = requester.patience;
             object = self
-                .fetch_ranges((url, admitted), wanted, scratch, progress)
+                .fetch_ranges((url, download), wanted, scratch, progress)
                 .await?;
         }
         let object = match object {
             Some((excerpt, Some(identity))) => return Ok((excerpt, identity)),
             Some((whole, None)) => whole,
-            None => self.fetch(workspace, url, None, scratch, progress).await?,
+            None => self.fetch(requester, url, None, scratch, progress).await?,
         };
         // An edit that outgrows its excerpts keeps its cache keys.
         let whole = self
@@ -159,7 +160,7 @@ impl Fetcher {
     /// An excerpt with its identity, or the whole file. `None`: the cached file was evicted meanwhile.
     async fn fetch_ranges(
         &self,
-        (url, admitted): (&str, Url),
+        (url, mut download): (&str, Download<'_>),
         wanted: &dyn Wanted,
         scratch: &Path,
         meter: &dyn Meter,
@@ -176,10 +177,7 @@ impl Fetcher {
                 known = Some(candidate);
             }
         }
-        let (file, mut download) = (
-            Scratch::within(scratch),
-            self.download(admitted, None, meter),
-        );
+        let file = Scratch::within(scratch);
         let (pause, paused) = oneshot::channel();
         download.pause = Some(pause).into();
         let excerpt = async {

@@ -46,13 +46,11 @@ impl Fetcher {
         progress: &Progress,
     ) -> Result<(Imported, Vec<ListedLength>), FetchError> {
         let given = self.guard.admit(url)?;
-        let _turn = self.turn(workspace, &given, progress).await?;
+        let _turn = self.turn(workspace.into(), &given, progress).await?;
         {
             let file = Scratch::within(scratch);
-            let Downloaded::Body(body) = self
-                .obtain(owner, &given, None, &file.0, None, progress)
-                .await?
-            else {
+            let download = self.download(given.clone(), None, progress);
+            let Downloaded::Body(body) = self.obtain(owner, download, &file.0, None).await? else {
                 return Err(UNASKED);
             };
             let filename = body.answer.filename(&given);

@@ -50,7 +50,7 @@ pub use hls::ListedLength;
 pub use import::Imported;
 pub use limits::FetchLimits;
 pub use pages::YtDlp;
-pub use pauses::Unfetched;
+pub use pauses::{Patience, Requester, Unfetched};
 pub use progress::Progress;
 pub use retry_after::retry_after;
 pub use sniff::{LOOK, Sniffed, sniff};
@@ -176,7 +176,7 @@ impl Fetcher {
         self
     }
 
-    /// Brings what `url` leads to into the store, for `workspace`. `progress` counts bytes
+    /// Brings what `url` leads to into the store, for `requester`. `progress` counts bytes
     /// received; temporary files go into the directory `scratch`. `limit` is that of the expected kind of file, if it
     /// has its own.
     ///
@@ -184,18 +184,23 @@ impl Fetcher {
     /// [`FetchError`], after all retries.
     pub async fn fetch(
         &self,
-        workspace: &str,
+        requester: impl Into<Requester<'_>>,
         url: &str,
         limit: Option<SizeLimit>,
         scratch: &Path,
         progress: &AtomicU64,
     ) -> Result<ObjectRef, FetchError> {
         let admitted = self.guard.admit(url)?;
-        let _turn = self.turn(workspace, &admitted, progress).await?;
+        let requester = requester.into();
+        let _turn = self.turn(requester, &admitted, progress).await?;
+        let download = || Download {
+            patience: requester.patience,
+            ..self.download(admitted.clone(), limit, progress)
+        };
         let file = Scratch::within(scratch);
         if let Some(known) = self.validators.get(url) {
             if self.store.head(&known.object.key).await? == Some(known.object.size) {
-                let obtained = self.obtain(None, &admitted, limit, &file.0, Some(&known), progress);
+                let obtained = self.obtain(None, download(), &file.0, Some(&known));
                 match obtained.await? {
                     Downloaded::Unchanged if self.holds(&known.object).await? => {
                         return Ok(known.object);
@@ -208,10 +213,7 @@ impl Fetcher {
             }
             self.validators.forget(url);
         }
-        match self
-            .obtain(None, &admitted, limit, &file.0, None, progress)
-            .await?
-        {
+        match self.obtain(None, download(), &file.0, None).await? {
             Downloaded::Body(body) => self.keep(url, &body, &file, progress).await,
             Downloaded::Unchanged => Err(UNASKED),
         }
@@ -232,15 +234,15 @@ impl Fetcher {
     /// Waits for a download's turn, as long as the download itself may take. A paused origin gives none.
     async fn turn(
         &self,
-        workspace: &str,
+        requester: Requester<'_>,
         url: &Url,
         meter: &dyn Meter,
     ) -> Result<Turn<'_>, FetchError> {
         if let Some(marks) = &self.marks {
             marks.admit(Purpose::Source, 0)?;
         }
-        self.pauses.check(workspace, url)?;
-        let turn = self.turns.wait(workspace, url, meter);
+        self.pauses.check(requester, url)?;
+        let turn = self.turns.wait(requester.workspace, url, meter);
         let turn = tokio::time::timeout(self.limits.total, turn);
         let turn = turn.await.map_err(|_| {
             FetchError::Connection(format!(
@@ -248,7 +250,7 @@ impl Fetcher {
                 self.limits.downloads
             ))
         })?;
-        self.pauses.check(workspace, url)?;
+        self.pauses.check(requester, url)?;
         Ok(turn)
     }
 
@@ -256,23 +258,19 @@ impl Fetcher {
     async fn obtain(
         &self,
         owner: Option<AssetId>,
-        url: &Url,
-        limit: Option<SizeLimit>,
+        download: Download<'_>,
         file: &Path,
         known: Option<&Known>,
-        meter: &dyn Meter,
     ) -> Result<Downloaded, FetchError> {
-        let download = async {
-            match share::direct(url) {
+        let meter = download.meter;
+        let limit = download.size_limit;
+        let work = async move {
+            match share::direct(&download.url) {
                 Some(shared) => self.obtain_shared(shared, limit, file, known, meter).await,
-                None => {
-                    self.download(url.clone(), limit, meter)
-                        .run(file, known)
-                        .await
-                }
+                None => download.run(file, known).await,
             }
         };
-        self.relaying(owner, file, meter, Box::pin(download)).await
+        self.relaying(owner, file, meter, Box::pin(work)).await
     }
 
     async fn obtain_shared(
@@ -324,6 +322,7 @@ impl Fetcher {
             size_limit,
             cookies: cookies::Jar::default(),
             range: None,
+            patience: Patience::Restarts,
             pause: std::sync::Mutex::default(),
             meter,
             marks: self.marks.as_deref(),

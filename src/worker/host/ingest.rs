@@ -19,7 +19,7 @@ use crate::composition::{ContentType, Named as _, Warning, WarningCode};
 use crate::failure::{self, FetchFailure};
 use crate::media::Report;
 use crate::plan::{OwnFile, Probe};
-use crate::store::fetch::{ListedLength, Progress, Sniffed, Unfetched, sniff};
+use crate::store::fetch::{ListedLength, Patience, Progress, Requester, Sniffed, Unfetched, sniff};
 use crate::store::{BulkFile, Purpose, StoreError, keys, moving_file};
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 
@@ -169,10 +169,14 @@ async fn fetched(
     progress: &Arc<AtomicU64>,
 ) -> Result<Taken, Failure> {
     let workspace = &asset.new.workspace;
+    let requester = Requester {
+        workspace,
+        patience: Patience::Interactive,
+    };
     let download = Box::pin(
         shared
             .fetcher
-            .fetch(workspace, url, None, scratch, progress),
+            .fetch(requester, url, None, scratch, progress),
     );
     let fetched = shared.fetcher.pausing(workspace, url, download).await;
     let object = fetched.map_err(|unfetched| {

@@ -21,7 +21,7 @@ use super::{Shared, deliver, goes_on, ingest};
 use crate::composition::{SourceKind, SourceUse};
 use crate::failure::FetchFailure;
 use crate::plan::{self, OwnFile, Spans};
-use crate::store::fetch::Wanted;
+use crate::store::fetch::{Patience, Requester, Wanted};
 use crate::store::{ObjectStore, StoreError, fail_fast, keys};
 use crate::{failure, order};
 
@@ -248,9 +248,16 @@ pub(super) async fn fetch_one(
 ) -> Result<Fetched, FetchFailure> {
     let fetcher = &shared.fetcher;
     let limit = size_limit(used.kind);
+    let requester = Requester {
+        workspace,
+        patience: match reader {
+            Reader::Render => Patience::Resumes,
+            Reader::Preview => Patience::Interactive,
+        },
+    };
     let download = async {
         if limit.is_some() {
-            let fetched = fetcher.fetch(workspace, &used.url, limit, scratch, progress);
+            let fetched = fetcher.fetch(requester, &used.url, limit, scratch, progress);
             return Ok(Fetched::Whole(fetched.await?));
         }
         let wanted = spans.map(|spans| WantedSpans {
@@ -263,7 +270,7 @@ pub(super) async fn fetch_one(
         });
         let wanted = wanted.as_ref().map(|wanted| wanted as &dyn Wanted);
         let (object, identity) = fetcher
-            .fetch_wanted(workspace, &used.url, wanted, scratch, progress)
+            .fetch_wanted(requester, &used.url, wanted, scratch, progress)
             .await?;
         Ok(if identity == object.sha256 {
             Fetched::Whole(object)
