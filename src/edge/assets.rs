@@ -1,13 +1,14 @@
 //! What uploads and imports have in common at the edge: their ids in paths, their rows in
 //! applied state, their idempotency keys, and how they are described.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, Path};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
-use cluster::command::{Command, Outcome, Rejection};
+use cluster::command::{Command, NewReader, Outcome, Rejection};
 use cluster::model::{Asset, AssetId, AssetKind, AssetStatus, NewAsset};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -204,9 +205,18 @@ impl Edge {
     /// 402 and 429 when its workspace has as much as it may, 503 when there is no room for it.
     pub(super) async fn create_asset(&self, mut new: NewAsset) -> Result<Created, ApiError> {
         self.refuse_if_draining()?;
-        if let Some(link) = new.url.as_deref().and_then(FileLink::parse)
-            && let Some(file) = self.own_file(&new.workspace, &link, self.now())?
+        let field = match new.asset.kind {
+            AssetKind::Probe => "source_url",
+            AssetKind::Import | AssetKind::Upload => "url",
+        };
+        let mut renders = BTreeSet::new();
+        if let Some(link) = new.url.as_ref().and_then(|url| FileLink::parse(url, field))
+            && let Some(file) = self.own_file(&new.workspace, &link)?
         {
+            if let Some(expiry) = link.expiry(self.now()) {
+                return Err(ApiError::validation(vec![expiry]));
+            }
+            renders.insert(link.job);
             new.url = Some(file.as_import(&link.url));
         }
         // Until applied state counts the asset.
@@ -216,7 +226,8 @@ impl Edge {
             self.parts.store.admit(Purpose::Source, size)?;
         }
         let id = new.asset;
-        match self.propose(Command::CreateAsset(new)).await? {
+        let command = self.creation_of(NewReader::Asset(new), renders);
+        match self.propose(command).await? {
             Outcome::AssetCreated(id) => {
                 Ok(Created::New(self.asset_caught_up(id, |_| true).await?))
             }

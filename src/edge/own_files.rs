@@ -1,20 +1,28 @@
 //! Recognises the signed links to a workspace's own render files among a request's sources. Every other URL is downloaded
 //! behind the address guard.
 
-use cluster::model::{JobId, LogTime};
+use std::collections::BTreeSet;
+
+use cluster::command::{Command, NewReader, RecordId};
+use cluster::model::{JobId, Level, LogTime, TaskId};
 use percent_encoding::percent_decode_str;
 use url::Url;
 
+use crate::admin::violation;
+use crate::composition::{Composition, Violation, ViolationCode};
 use crate::context::Shared;
 use crate::error::{ApiError, Code};
 use crate::plan::OwnFile;
 use crate::signing::{Claim, FileName, FilePart};
+use crate::timestamp::rfc3339;
 
 /// A URL with the shape of a link to a render's file. Its host does not matter, because the signature does not cover it.
 #[derive(Debug)]
 pub(crate) struct FileLink {
     pub(crate) url: String,
-    job: JobId,
+    /// The field that has it.
+    path: String,
+    pub(crate) job: JobId,
     part: FilePart,
     filename: String,
     expires: u64,
@@ -23,7 +31,14 @@ pub(crate) struct FileLink {
 }
 
 impl FileLink {
-    pub(crate) fn parse(url: &str) -> Option<Self> {
+    /// Those among the sources of `composition`.
+    pub(crate) fn all_of(composition: &Composition) -> Vec<Self> {
+        let uses = composition.source_urls();
+        let links = uses.iter().map(|used| Self::parse(&used.url, &used.path));
+        links.flatten().collect()
+    }
+
+    pub(crate) fn parse(url: &str, path: &str) -> Option<Self> {
         let parsed = Url::parse(url).ok()?;
         // A proxy's path may precede it.
         let [.., "files", job, part, filename] = Vec::from_iter(parsed.path_segments()?)[..] else {
@@ -35,6 +50,7 @@ impl FileLink {
         };
         Some(Self {
             url: url.to_owned(),
+            path: path.to_owned(),
             job: job.parse().ok()?,
             part: FilePart::from_name(part)?,
             filename: percent_decode_str(filename)
@@ -46,19 +62,36 @@ impl FileLink {
             signature: parameter("signature")?,
         })
     }
+
+    fn expires_at(&self) -> LogTime {
+        LogTime(self.expires.saturating_mul(1000))
+    }
+
+    /// Its file, after that was purged or has expired.
+    pub(crate) fn lost_file(&self) -> OwnFile {
+        OwnFile {
+            render: self.job.to_string(),
+            filename: self.filename.clone(),
+            object: None,
+        }
+    }
+
+    /// Why it cannot be submitted at this `time`. Only the workspace of a verified link may be told.
+    pub(crate) fn expiry(&self, time: LogTime) -> Option<Violation> {
+        (self.expires_at() <= time).then(|| {
+            let message = format!(
+                "the link to the file of {} expired at {}; get that render again for a new one",
+                self.job,
+                rfc3339(self.expires_at())
+            );
+            violation(&self.path, ViolationCode::Range, &message)
+        })
+    }
 }
 
 impl Shared {
-    /// The file of `link`, if that was valid at the time `submitted` and belongs to `workspace`.
-    ///
-    /// # Errors
-    /// 503 if this server has not yet seen that render finish.
-    pub(crate) fn own_file(
-        &self,
-        workspace: &str,
-        link: &FileLink,
-        submitted: LogTime,
-    ) -> Result<Option<OwnFile>, ApiError> {
+    /// Whether this cluster has signed `link`, which may have expired since.
+    pub(crate) fn has_signed(&self, link: &FileLink) -> bool {
         let name = FileName {
             job: link.job,
             part: link.part,
@@ -69,15 +102,28 @@ impl Shared {
             key: &link.key,
             signature: &link.signature,
         };
+        self.signer.check(name, claim, LogTime(0)).is_ok()
+    }
+
+    /// Whether `link` is a signed link to a render of `workspace`. It may have expired.
+    pub(crate) fn is_own(&self, workspace: &str, link: &FileLink) -> bool {
         let state = self.state();
-        if self.signer.check(name, claim, submitted).is_err() {
-            return Ok(None);
-        }
-        let Some(job) = state
-            .jobs
-            .get(&link.job)
-            .filter(|job| job.workspace == workspace)
-        else {
+        let job = state.jobs.get(&link.job);
+        job.is_some_and(|job| job.workspace == workspace) && self.has_signed(link)
+    }
+
+    /// The file of `link`, if that [is the workspace's own](Self::is_own).
+    ///
+    /// # Errors
+    /// 503 if this server has not yet seen that render finish.
+    pub(crate) fn own_file(
+        &self,
+        workspace: &str,
+        link: &FileLink,
+    ) -> Result<Option<OwnFile>, ApiError> {
+        let state = self.state();
+        let job = state.jobs.get(&link.job);
+        let Some(job) = job.filter(|_| self.is_own(workspace, link)) else {
             return Ok(None);
         };
         if job.finished_at.is_none() {
@@ -89,9 +135,36 @@ impl Shared {
         }
         let artifact = job.artifact.as_ref().filter(|_| self.keeps_files_of(job));
         Ok(Some(OwnFile {
-            render: link.job.to_string(),
-            filename: link.filename.clone(),
             object: artifact.and_then(|artifact| link.part.object_of(artifact)),
+            ..link.lost_file()
         }))
+    }
+
+    /// The command that creates `new`. It protects the files of `renders` from a purge, if the cluster's level can.
+    pub(crate) fn creation_of(&self, new: NewReader, mut renders: BTreeSet<JobId>) -> Command {
+        if self.state().level < Level::READERS {
+            renders.clear();
+        }
+        new.reading(renders)
+    }
+
+    /// The 409 for a purge of this `noun`, which includes a file of `render` that `reader` uses.
+    pub(crate) fn file_in_use(&self, noun: &str, render: JobId, reader: RecordId) -> ApiError {
+        let state = self.state();
+        let name_of = |id: JobId| match state.jobs.get(&id) {
+            Some(job) if job.kind.task_type().is_some() => TaskId(id.0).to_string(),
+            _ => id.to_string(),
+        };
+        let reader = match reader {
+            RecordId::Job(id) => name_of(id),
+            RecordId::Asset(id) => id.to_string(),
+            RecordId::Project(id) => id.to_string(),
+            RecordId::Batch(id) => id.to_string(),
+        };
+        let message = format!(
+            "Cannot purge the {noun}: {reader} uses a file of {}. Cancel it or wait for it to finish.",
+            name_of(render)
+        );
+        ApiError::new(Code::InvalidState, message)
     }
 }

@@ -7,7 +7,7 @@ use axum::body::Bytes;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use cluster::command::{Command, Outcome, Rejection};
+use cluster::command::{NewReader, Outcome, Rejection};
 use cluster::model::{BatchId, Digest, JobId, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
@@ -491,7 +491,8 @@ pub(crate) async fn create(
     };
     drop(memory);
     let keys = keys_of(&new.input, new.details.as_ref());
-    let outcome = edge.propose_with(Command::CreateBatch(new), &keys).await?;
+    let command = edge.creation_of(NewReader::Batch(new), totals.renders);
+    let outcome = edge.propose_with(command, &keys).await?;
     respond(&edge, Some(id), outcome).await
 }
 

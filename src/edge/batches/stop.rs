@@ -23,6 +23,9 @@ async fn commit(edge: &Edge, operation: &str, command: Command) -> Result<(), Ap
         Outcome::Rejected(Rejection::DestinationPending) => {
             "an output is still being delivered to its destination"
         }
+        Outcome::Rejected(Rejection::FileInUse { render, reader }) => {
+            return Err(edge.file_in_use("batch", render, reader));
+        }
         _ => return Err(ApiError::not_found("batch")),
     };
     Err(ApiError::new(
@@ -91,7 +94,7 @@ async fn cancel_batch(edge: &Edge, batch: &NewBatch) -> Result<Json<BatchBody>, 
     params(("id" = String, Path, description = "Batch ID")),
     responses(
         (status = 200, body = BatchBody, description = "The batch, now purged"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch or a delivery to `destination` is unfinished"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch or a delivery to `destination` is unfinished, or unfinished work has one of its outputs as a source"),
         errors::BadQuery, errors::NotFound, errors::WriteOrReadFailed,
     ))]
 pub(crate) async fn purge(

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use cluster::model::AssetId;
+use cluster::model::{AssetId, JobId};
 use framelane_model::capability::Capability;
 
 use super::cost::BatchCost;
@@ -15,6 +15,7 @@ use crate::composition::{
 };
 use crate::context::Edge;
 use crate::error::ApiError;
+use crate::own_files::FileLink;
 use crate::plan::assets_used;
 use crate::template::{Expanded, FileName, Missing, Row, Triage};
 
@@ -36,6 +37,8 @@ pub(super) struct Totals {
     pub(super) warnings: Vec<Warning>,
     pub(super) other_rows: OtherRows,
     pub(super) assets: BTreeSet<AssetId>,
+    /// The renders whose files are sources.
+    pub(super) renders: BTreeSet<JobId>,
     /// Seconds of output, as far as the requests, uploads and imports determine them.
     pub(super) seconds: f64,
     /// Counted only under a strict quota.
@@ -170,7 +173,14 @@ impl Totals {
         if !failures.is_empty() {
             return Err(failures);
         }
+        let mut links = FileLink::all_of(&composition);
+        links.retain(|link| edge.is_own(workspace, link));
+        let expired = Vec::from_iter(links.iter().filter_map(|link| link.expiry(edge.now())));
+        if !expired.is_empty() {
+            return Err(expanded.blame(expired));
+        }
         self.claim_names(draft, &expanded, &composition)?;
+        self.renders.extend(links.iter().map(|link| link.job));
         for mut warning in expanded.all_warnings(&composition, warnings) {
             if self.warnings.len() < MAX_FINDINGS
                 && self

@@ -1,13 +1,13 @@
 //! Turns a request into a render: expands and validates it, stores it, and proposes the job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use cluster::command::{Command, Outcome, Rejection};
+use cluster::command::{Command, NewReader, Outcome, Rejection};
 use cluster::model::{
-    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, NewRender, ObjectKey, Origin,
-    Submission,
+    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, LogTime, NewRender, ObjectKey,
+    Origin, Submission,
 };
 use cluster::state::Job;
 use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
@@ -32,6 +32,14 @@ pub(crate) enum Admitted {
     Before(JobId),
 }
 
+/// The submission that a retry repeats.
+#[derive(Debug)]
+pub(crate) struct Original {
+    pub(crate) submitted_at: LogTime,
+    /// The links that were valid then, or at a submission that it has repeated itself.
+    pub(crate) valid_links: BTreeSet<String>,
+}
+
 /// A request that passed validation. It has no composition, so that async threads neither walk nor drop one.
 #[derive(Debug)]
 pub(crate) struct Checked {
@@ -46,6 +54,7 @@ pub(crate) struct Checked {
     violations: Vec<Violation>,
     /// The sources that may be files of other renders.
     file_links: Vec<FileLink>,
+    pub(crate) original: Option<Original>,
     /// The request object to store.
     bytes: Bytes,
     /// What answers show of it.
@@ -165,11 +174,8 @@ impl Edge {
             capabilities: composition.capabilities(),
             assets: assets_used(&composition),
             violations,
-            file_links: composition
-                .source_urls()
-                .iter()
-                .filter_map(|used| FileLink::parse(&used.url))
-                .collect(),
+            file_links: FileLink::all_of(&composition),
+            original: None,
             task_type,
             bytes: request.to_bytes(),
             accepted: AcceptedRequest::new(request, outline.ok_or_else(ApiError::internal)?),
@@ -223,6 +229,7 @@ pub(crate) async fn admit(
         assets,
         violations,
         file_links,
+        original,
         mut bytes,
         accepted,
         task_type,
@@ -241,7 +248,11 @@ pub(crate) async fn admit(
             return Err(ApiError::validation(missing));
         }
     }
-    let files = own_files(edge, workspace, &file_links, origin)?;
+    let files = own_files(edge, workspace, &file_links, origin, original.as_ref())?;
+    let own_links = file_links
+        .iter()
+        .filter(|link| files.contains_key(&link.url));
+    let renders: BTreeSet<JobId> = own_links.map(|link| link.job).collect();
     if !files.is_empty() {
         let add_files = move || amended(&bytes, |request| request.own_files = files);
         bytes = edge.pool.run(workspace, add_files).await??;
@@ -274,11 +285,12 @@ pub(crate) async fn admit(
         admission,
         has_remote_sources,
     };
-    let command = match (origin, task_type) {
-        (Some(origin), _) => Command::AdmitFrom(render, origin),
-        (None, Some(task_type)) => Command::AdmitTask(render, task_type),
-        (None, None) => Command::AdmitRender(render),
+    let new = match (origin, task_type) {
+        (Some(origin), _) => NewReader::From(render, origin),
+        (None, Some(task_type)) => NewReader::Task(render, task_type),
+        (None, None) => NewReader::Render(render),
     };
+    let command = edge.creation_of(new, renders);
     match edge.propose_with(command, &[key]).await? {
         Outcome::Submitted(_) => {
             metrics::submission(Submitted::Accepted);
@@ -297,21 +309,37 @@ pub(crate) async fn admit(
     }
 }
 
-/// The verified ones of `links`. Those of a row need to have been valid when its batch was submitted.
+/// The verified ones of `links`. Those of a row or a retry need to have been valid at the first submission.
 fn own_files(
     edge: &Edge,
     workspace: &str,
     links: &[FileLink],
     origin: Option<Origin>,
+    original: Option<&Original>,
 ) -> Result<BTreeMap<String, OwnFile>, ApiError> {
     let batch = origin.and_then(|origin| origin.batch);
-    let submitted =
-        batch.and_then(|(id, _)| Some(edge.state().library.batches.get(&id)?.created_at));
-    let submitted = submitted.unwrap_or_else(|| edge.now());
+    let submitted = batch
+        .and_then(|(id, _)| edge.state().first_submission(id))
+        .or(original.map(|original| original.submitted_at))
+        .unwrap_or_else(|| edge.now());
     let mut files = BTreeMap::new();
+    let mut expired = Vec::new();
     for link in links {
-        let file = edge.own_file(workspace, link, submitted)?;
-        files.extend(file.map(|file| (link.url.clone(), file)));
+        let was_valid = original.is_some_and(|original| original.valid_links.contains(&link.url));
+        let file = match edge.own_file(workspace, link)? {
+            Some(file) => file,
+            // Retention has removed its render.
+            None if was_valid && edge.has_signed(link) => link.lost_file(),
+            None => continue,
+        };
+        match link.expiry(submitted).filter(|_| !was_valid) {
+            Some(expiry) => expired.push(expiry),
+            None => drop(files.insert(link.url.clone(), file)),
+        }
+    }
+    // Rejecting a row would fail its whole batch.
+    if !expired.is_empty() && batch.is_none() {
+        return Err(ApiError::validation(expired));
     }
     Ok(files)
 }

@@ -31,7 +31,7 @@ use crate::store::{self, ObjectStore, StoreError, keys};
     ),
     responses(
         (status = 200, body = RenderBody, description = "The render, now without output URLs"),
-        (status = 409, body = ErrorBody, description = "`invalid_state`: the render or its delivery to `destination` is unfinished; with `erase_row`, it has no finished batch"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the render or its delivery to `destination` is unfinished, or unfinished work has its file as a source; with `erase_row`, it has no finished batch"),
         (status = 410, body = ErrorBody, description = "`artifact_expired`: with `erase_row`, the batch's input is lost"),
         errors::BadQuery, errors::NotFound, errors::WriteOrStoreFailed,
     )
@@ -80,6 +80,9 @@ pub(crate) async fn finish_purge(edge: &Edge, job: &Job, outcome: Outcome) -> Re
             let message = "Cannot purge the render: `output.destination.status` is pending. \
                            Retry once it is delivered or failed.";
             return Err(ApiError::new(Code::InvalidState, message));
+        }
+        Outcome::Rejected(Rejection::FileInUse { render, reader }) => {
+            return Err(edge.file_in_use(noun, render, reader));
         }
         other => {
             tracing::error!(job = %id, outcome = ?other, "unexpected outcome of a purge");

@@ -8,7 +8,7 @@ use axum::response::Response;
 use cluster::model::{JobId, JobStatus, Origin};
 use cluster::state::Job;
 
-use super::admit::{Admitted, Checked, admit};
+use super::admit::{Admitted, Checked, Original, admit};
 use crate::body::RenderBody;
 use crate::composition::{Json, WarningCode};
 use crate::context::Edge;
@@ -113,6 +113,7 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
         error => error.into(),
     })?;
     let id = job.id;
+    let submitted_at = job.submitted_at;
     edge.refuse_if_draining()?;
     let (shared, owner) = (edge.clone(), job.workspace.clone());
     let check = move || {
@@ -124,7 +125,11 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
         let json = Json::parse(request.composition.to_string().as_bytes())
             .map_err(|error| ApiError::unexpected("parse a stored request", (id, error)))?;
         let expanded = Expanded::verbatim(json, empty);
-        let checked = shared.check_expanded(&owner, &expanded, request.public_url, None)?;
+        let mut checked = shared.check_expanded(&owner, &expanded, request.public_url, None)?;
+        checked.original = Some(Original {
+            submitted_at,
+            valid_links: request.own_files.into_keys().collect(),
+        });
         if request.is_preview {
             checked.into_preview(request.preview_width)
         } else {
