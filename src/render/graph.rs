@@ -96,7 +96,8 @@ pub(super) fn draw(
     picture: &Picture,
     region: PixelRect,
 ) -> Option<Draw> {
-    let (stages, placement) = offscreen::stages(layer, picture)?;
+    let (mut stages, mut placement) = offscreen::stages(layer, picture)?;
+    offscreen::crop_to_canvas(&mut stages, &mut placement, change::canvas(scene));
     let mut bounds = placement.bounds(scene.width, scene.height)?;
     if let Some(reach) = layer.backdrop.as_ref().map(Backdrop::reach) {
         let [x, y, width, height] =

@@ -1,6 +1,7 @@
 //! Pictures that are worked on before they are placed: how large they are drawn by themselves, and what is done to them
 //! there. Pure.
 
+mod crop;
 mod distortion;
 
 use shaders::pose::{Pivot, UnitPose};
@@ -8,6 +9,7 @@ use shaders::programs::frame::{Border, Shadow};
 use shaders::programs::ramp::Mask;
 use shaders::raster::Pass;
 
+pub(crate) use self::crop::crop_to_canvas;
 use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture, PixelRect};

@@ -15,6 +15,7 @@ import host
 import jobs
 import late
 import layout
+import outliers
 import peers
 import people
 import personal
@@ -102,7 +103,7 @@ def main() -> None:
     single["window"] = window.measure
     single["denoise"] = denoise.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
-    groups |= {**text_motions.GROUPS, **personal.GROUPS, "people": people.measure}
+    groups |= {**text_motions.GROUPS, **outliers.GROUPS, **personal.GROUPS, "people": people.measure}
     if only and set(only) <= set(groups):
         within_bounds = [groups[name](arguments.binary, arguments.media) for name in only]
         raise SystemExit(0 if all(within_bounds) else 1)

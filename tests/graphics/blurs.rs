@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{canvas, frame, on_all_backends, shape, with};
-use crate::support::golden::Pixels;
+use crate::support::golden::{Pixels, against_reference, drawn, staged_at};
 
 /// The green channel of `sharp` after a Gaussian blur, with black beyond the frame.
 fn gaussian(sharp: &Pixels, sigma: f64) -> Vec<f64> {
@@ -87,4 +87,17 @@ fn the_blur_scales_with_its_element_and_may_be_wide() {
     let growing =
         json!({"keyframes": {"scale": [{"time": 0, "value": 50}, {"time": 2, "value": 250}]}});
     assert_blurred(&with(block(), &growing), &json!({"filter_blur": 4}), 6.0);
+}
+
+#[test]
+fn a_layer_far_beyond_the_canvas_is_cropped_on_every_backend() {
+    let large = json!({"type": "image", "source_url": "http://a.example/quad.png", "width": 700, "height": 500, "duration": 2});
+    let looks = [
+        json!({"filter_blur": 6}),
+        json!({"x": -200, "y": -180, "border_radius": 40, "shadow_color": "lime", "shadow_x": 12}),
+    ];
+    for look in looks {
+        let (scene, pictures) = staged_at(&canvas(&[with(large.clone(), &look)]), 10);
+        against_reference("cropped", &scene, &pictures, &drawn(&scene, &pictures));
+    }
 }

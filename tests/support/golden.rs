@@ -161,8 +161,13 @@ pub fn golden_of_many(name: &str, drawn: &[(Scene, Vec<Picture>, Pixels)]) {
     };
     against_stored(name, &stacked);
     for (scene, pictures, reference) in drawn {
-        each_backend(|backend| on_backend(backend, name, scene, pictures, reference));
+        against_reference(name, scene, pictures, reference);
     }
+}
+
+/// Compares every backend with the `reference`.
+pub fn against_reference(name: &str, scene: &Scene, pictures: &[Picture], reference: &Pixels) {
+    each_backend(|backend| on_backend(backend, name, scene, pictures, reference));
 }
 
 /// All of it, as the reference draws it.

@@ -9,6 +9,7 @@
 
 mod characters;
 mod clip;
+mod cropping;
 mod effects;
 mod luma_key;
 mod measure;
