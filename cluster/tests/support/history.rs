@@ -213,10 +213,12 @@ impl Step {
         }
     }
 
-    /// An erasure or a retry, half of the time that a batch has a row.
+    /// An erasure or a retry, half of the time that a batch has a finished row.
     fn erasure(&self, state: &State) -> Option<Command> {
         let mut batches = state.library.batches.values();
-        let (new, job) = batches.find_map(|batch| Some((&batch.new, batch.rows.get(&0)?.0)))?;
+        let batch =
+            batches.find(|batch| batch.rows.get(&0).is_some_and(|row| row.1.is_terminal()))?;
+        let (new, job) = (&batch.new, batch.rows[&0].0);
         let input = if self.is_spoilt() {
             "stale"
         } else {

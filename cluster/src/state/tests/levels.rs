@@ -103,7 +103,8 @@ fn a_state_is_written_as_the_previous_release_does_until_the_level_rises() {
         (&World::of_level(Level(15)).state, 12),
         (&World::of_level(Level(18)).state, 12),
         (&World::of_level(Level(22)).state, 12),
-        (&new.state, 13),
+        (&World::of_level(Level(24)).state, 13),
+        (&new.state, 14),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);
