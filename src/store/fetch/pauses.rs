@@ -21,6 +21,8 @@ const IDLE: Duration = Duration::from_secs(120);
 const RETRY_SPACING: Duration = Duration::from_millis(100);
 /// The longest delay that this spacing adds up to.
 const MAX_SPACED_DELAY: Duration = Duration::from_secs(60);
+/// The new URLs that may be refused between two pauses. Good links may be queued behind many broken ones.
+const PROBES: u32 = 16;
 const TOO_MANY_REQUESTS: u16 = 429;
 
 /// Who needs a download.
@@ -75,6 +77,8 @@ struct Outage {
     refused: HashMap<Url, Refusals>,
     /// The first refusal that counts towards a backoff since the last success.
     first: Option<(Url, Instant)>,
+    /// Those of other URLs since then.
+    later: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -177,7 +181,10 @@ impl Pauses {
             if earlier.is_none() || status == TOO_MANY_REQUESTS {
                 let (first_url, since) = outage.first.get_or_insert_with(|| (url.clone(), now));
                 if first_url != url {
-                    outage.backoff = Some(pause(fault::backoff(now - *since)));
+                    if outage.later.is_multiple_of(PROBES) || status == TOO_MANY_REQUESTS {
+                        outage.backoff = Some(pause(fault::backoff(now - *since)));
+                    }
+                    outage.later = outage.later.wrapping_add(1);
                 }
             }
         }
@@ -191,6 +198,7 @@ impl Pauses {
             outage.refused.remove(url);
             outage.backoff = None;
             outage.first = None;
+            outage.later = 0;
         }
     }
 
@@ -315,6 +323,20 @@ mod tests {
             let checked = pauses.check("a".into(), &good);
             assert_eq!(checked.is_err(), retry_after.is_some(), "{status}");
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_origin_that_refuses_every_url_gets_16_new_ones_between_pauses() {
+        let pauses = Pauses::default();
+        let mut paused_after = Vec::new();
+        for number in 1..=40 {
+            let delay = pauses.refused("a", &url(&number.to_string()), 502, None);
+            if pauses.check("a".into(), &url("next")).is_err() {
+                paused_after.push(number);
+                tokio::time::advance(delay).await;
+            }
+        }
+        assert_eq!(paused_after, [2, 18, 34]);
     }
 
     #[tokio::test(start_paused = true)]
