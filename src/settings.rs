@@ -244,6 +244,8 @@ pub struct Redis {
 pub struct Media {
     /// Whether sources may lie in loopback and private networks.
     pub allow_private_networks: bool,
+    /// The operator's email address or URL, for the `User-Agent` header; empty: none.
+    pub contact: String,
     /// Time to connect to a source's host.
     #[serde(with = "humantime_serde")]
     pub connect_timeout: Duration,
@@ -465,10 +467,18 @@ impl Default for Storage {
     }
 }
 
+impl Media {
+    /// The guard of downloads and webhooks.
+    pub(crate) fn guard(&self) -> crate::store::fetch::Guard {
+        crate::store::fetch::Guard::new(self.allow_private_networks).with_contact(&self.contact)
+    }
+}
+
 impl Default for Media {
     fn default() -> Self {
         Self {
             allow_private_networks: false,
+            contact: String::new(),
             connect_timeout: Duration::from_secs(10),
             idle_timeout: Duration::from_secs(30),
             fetch_timeout: Duration::from_secs(3600),

@@ -31,7 +31,6 @@ use crate::roles::{
 };
 use crate::settings::{Role, Settings};
 use crate::store::PromptStore;
-use crate::store::fetch::Guard;
 use crate::telemetry::metrics::Exposition;
 use crate::worker::scratch::sweep_scratch;
 use crate::worker::settings::WorkerSettings;
@@ -218,7 +217,7 @@ impl App {
                 clock: Arc::new(log.clone()),
                 config: crate::roles::edge::config(&settings, &data_dir, keeps_data, addresses)?,
                 sealer: sealer.clone(),
-                guard: Guard::new(settings.media.allow_private_networks),
+                guard: settings.media.guard(),
                 draining: draining.clone(),
                 exposition,
             };

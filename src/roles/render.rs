@@ -23,7 +23,7 @@ use super::{composition_limits, storage};
 use crate::media::CodecSelection;
 use crate::plan::CutSettings;
 use crate::settings::{Role, Settings};
-use crate::store::fetch::{FetchLimits, Fetcher, Guard, YtDlp};
+use crate::store::fetch::{FetchLimits, Fetcher, YtDlp};
 use crate::store::source_cache::{Bounds, SourceCache};
 use crate::store::{Marks, ObjectStore};
 use crate::telemetry::metrics;
@@ -304,7 +304,7 @@ pub(crate) fn fetcher(
 ) -> anyhow::Result<Arc<Fetcher>> {
     let media = &settings.media;
     let limits = fetch_limits(settings);
-    let guard = Guard::new(media.allow_private_networks);
+    let guard = media.guard();
     let memory = data_dir.join("sources.json");
     let fetcher = Fetcher::new(Arc::clone(store), guard, limits, &memory)?;
     let fetcher = fetcher.with_pages(YtDlp::find(&media.yt_dlp));

@@ -104,6 +104,14 @@ impl Settings {
         if self.media.fetches == 0 {
             return refuse("media.fetches", "must be at least 1");
         }
+        // It becomes a comment in a header.
+        let is_plain = |byte: u8| matches!(byte, b' '..=b'~') && !b"()\\".contains(&byte);
+        if self.media.contact.len() > 200 || !self.media.contact.bytes().all(is_plain) {
+            return refuse(
+                "media.contact",
+                "must be an email address or a URL: at most 200 ASCII characters, without parentheses or backslashes",
+            );
+        }
         if self.worker_memory().is_none() {
             return refuse(
                 "render.worker_memory",

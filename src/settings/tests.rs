@@ -101,6 +101,8 @@ fn what_this_build_cannot_do_is_refused_by_name() {
         ("roles", |s| s.roles = vec![]),
         ("limits.burst", |s| s.limits.burst = 5),
         ("edge.connections", |s| s.edge.connections = 15),
+        ("media.contact", |s| s.media.contact = "a\r\nb: c".into()),
+        ("media.contact", |s| s.media.contact = "me :)".into()),
         ("quota.workspaces", |s| {
             let quota = WorkspaceQuota::default();
             s.quota.workspaces.insert("My Films".into(), quota);

@@ -228,9 +228,7 @@ impl Download<'_> {
 
     fn plain_request(&self, url: &Url) -> RequestBuilder {
         // A compressed download cannot be resumed.
-        let mut request = self
-            .client
-            .get(url.clone())
+        let mut request = super::with_credentials(self.client, reqwest::Method::GET, url.clone())
             .header(header::ACCEPT_ENCODING, "identity");
         if let Some(cookies) = self.cookies.header(url) {
             request = request.header(header::COOKIE, cookies.into_bytes());

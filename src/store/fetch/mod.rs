@@ -7,6 +7,7 @@
 mod ahead;
 mod answer;
 mod cookies;
+mod credentials;
 mod download;
 mod error;
 mod excerpt;
@@ -43,6 +44,7 @@ use tokio::io::AsyncReadExt;
 use tokio::sync::{Mutex, Semaphore};
 use url::Url;
 
+pub use credentials::with_credentials;
 pub use error::{FetchError, is_full};
 pub use excerpt::{MIN_EXCERPTED, Wanted};
 pub use guard::{Forbidden, Guard, Names, NoWay, SystemNames, is_public};

@@ -20,6 +20,8 @@ use url::{Host, Url};
 pub use names::{Names, SystemNames};
 pub use ranges::is_public;
 
+const PRODUCT: &str = concat!("framelane/", env!("CARGO_PKG_VERSION"));
+
 /// Why a URL is not followed. Names the host as it was written and never an address that a
 /// name resolved to: that would disclose the internal network to outsiders.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -54,6 +56,7 @@ pub enum NoWay {
 pub struct Guard {
     allow_private: bool,
     names: Arc<dyn Names>,
+    user_agent: String,
     /// Where tests really connect to when an address was admitted.
     #[cfg(test)]
     detours: Vec<(IpAddr, IpAddr)>,
@@ -71,9 +74,19 @@ impl Guard {
         Self {
             allow_private,
             names,
+            user_agent: PRODUCT.to_owned(),
             #[cfg(test)]
             detours: Vec::new(),
         }
+    }
+
+    /// Adds the operator's `contact` to the `User-Agent` of its clients, unless it is empty.
+    #[must_use]
+    pub fn with_contact(mut self, contact: &str) -> Self {
+        if !contact.is_empty() {
+            self.user_agent = format!("{PRODUCT} ({contact})");
+        }
+        self
     }
 
     /// Connects to `really` where `address` was asked for and admitted.
@@ -137,7 +150,7 @@ impl Guard {
     /// each request, and before each redirect followed by hand.
     pub fn client(&self) -> ClientBuilder {
         Client::builder()
-            .user_agent(concat!("framelane/", env!("CARGO_PKG_VERSION")))
+            .user_agent(&self.user_agent)
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
             .dns_resolver(Arc::new(names::GuardedResolver(self.clone())))

@@ -1,6 +1,7 @@
 //! The fetcher against a real server on loopback that misbehaves on demand.
 
 mod ahead;
+mod identity;
 mod import;
 mod pace;
 mod resume;
