@@ -47,6 +47,7 @@ mod slips;
 mod source_lengths;
 mod speech_admission;
 mod uploads;
+mod webhook_responses;
 mod webhooks;
 mod window;
 mod work;

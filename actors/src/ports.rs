@@ -146,6 +146,8 @@ pub struct Answered {
     pub status: Option<u16>,
     /// Why there is no 2xx answer. The text discloses nothing about the internal network.
     pub error: Option<String>,
+    /// The delay in the `Retry-After` header of a response that is not 2xx.
+    pub retry_after: Option<std::time::Duration>,
 }
 
 /// Sends webhooks. Implemented by the binary.

@@ -303,6 +303,7 @@ fn taken() -> BoxFuture<'static, Answered> {
     let answered = Answered {
         status: Some(200),
         error: None,
+        retry_after: None,
     };
     async move { answered }.boxed()
 }

@@ -36,7 +36,7 @@ use crate::render::text::{FontFiles, TextEngine};
 use crate::store::ObjectStore;
 use crate::store::fetch::Guard;
 use crate::telemetry::metrics::{self, Exposition};
-use crate::webhook::{KeyForm, Message, Sealer, Sender};
+use crate::webhook::{KeyForm, Message, Reply, Sealer, Sender};
 
 /// How long applied state may lag behind a commit this process just made.
 const CATCH_UP: Duration = Duration::from_secs(2);
@@ -223,11 +223,11 @@ impl Shared {
         self.parts.coordinator.state()
     }
 
-    /// Sends a webhook once; gives the receiver's status.
+    /// Sends a webhook once; gives the receiver's response.
     ///
     /// # Errors
     /// Why there is none, in words for the workspace.
-    pub(crate) async fn send_webhook(&self, message: &Message<'_>) -> Result<u16, String> {
+    pub(crate) async fn send_webhook(&self, message: &Message<'_>) -> Result<Reply, String> {
         let form = if self.config().is_hosted() {
             KeyForm::Text
         } else {

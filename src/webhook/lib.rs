@@ -10,5 +10,5 @@ use framelane_store as store;
 
 pub use seal::stored_secrets;
 pub use seal::{SEALING_KEY_FILE, SealError, Sealer};
-pub use send::{Message, Sender};
+pub use send::{Message, Reply, Sender};
 pub use sign::{KeyForm, fresh_secret, text_of};

@@ -5,11 +5,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use cluster::model::{LogTime, Secret};
 use futures::StreamExt;
-use reqwest::Client;
+use reqwest::{Client, Method};
 
 use super::seal::Sealer;
 use super::sign::{KeyForm, Keys};
-use crate::store::fetch::{Forbidden, Guard, NoWay};
+use crate::store::fetch::{Forbidden, Guard, NoWay, retry_after, with_credentials};
 
 /// For one try, from the first look at the name to the last byte that is read.
 const LIMIT: Duration = Duration::from_secs(10);
@@ -28,6 +28,17 @@ pub struct Message<'a> {
     pub secret: &'a Secret,
     /// JSON.
     pub body: Bytes,
+}
+
+/// A receiver's response.
+#[derive(Debug)]
+pub struct Reply {
+    /// Its HTTP status.
+    pub status: u16,
+    /// Why it is a failure; `None` for 2xx.
+    pub error: Option<String>,
+    /// The delay that a failure asks for.
+    pub retry_after: Option<Duration>,
 }
 
 /// Posts to receivers, past the guard.
@@ -56,7 +67,7 @@ impl Sender {
         })
     }
 
-    /// Posts `message`, and returns the receiver's status. The signatures state `wall`, which the receiver compares with
+    /// Posts `message`, and returns the receiver's response. The signatures state `wall`, which the receiver compares with
     /// its own clock. The log time `now` only ends the overlap of a rotated secret.
     ///
     /// # Errors
@@ -67,7 +78,7 @@ impl Sender {
         form: KeyForm,
         now: LogTime,
         wall: LogTime,
-    ) -> Result<u16, String> {
+    ) -> Result<Reply, String> {
         let keys = Keys::open(message.secret, &self.sealer, now).map_err(|error| {
             tracing::error!(%error, "failed to sign a webhook");
             error.to_string()
@@ -83,12 +94,10 @@ impl Sender {
         &self,
         message: &Message<'_>,
         headers: &[(&'static str, String)],
-    ) -> Result<u16, String> {
+    ) -> Result<Reply, String> {
         let url = self.guard.admit(message.url);
-        // reqwest sends the URL's credentials as Basic authentication.
-        let mut request = self
-            .client
-            .post(url.map_err(|error| forbidden(&error))?)
+        let url = url.map_err(|error| forbidden(&error))?;
+        let mut request = with_credentials(&self.client, Method::POST, url)
             .header("content-type", "application/json")
             .body(message.body.clone());
         for (name, value) in headers {
@@ -96,9 +105,17 @@ impl Sender {
         }
         let response = request.send().await.map_err(|error| unsent(&error))?;
         let status = response.status().as_u16();
+        let mut error = format!("the receiver returned HTTP {status}");
         if let Some(target) = redirect_target(&response) {
+            error = format!("{error}; its redirect to {target} is not followed");
             tracing::warn!(id = %message.id, status, %target, "a webhook receiver redirects, which counts as a failure; respond with 2xx, or use the final URL");
         }
+        let has_failed = !response.status().is_success();
+        let reply = Reply {
+            status,
+            error: has_failed.then_some(error),
+            retry_after: retry_after(response.headers()).filter(|_| has_failed),
+        };
         // The connection can be used again once its answer was read.
         let mut left = ANSWER;
         let mut answer = response.bytes_stream();
@@ -108,7 +125,7 @@ impl Sender {
                 break;
             }
         }
-        Ok(status)
+        Ok(reply)
     }
 }
 
@@ -117,11 +134,13 @@ fn redirect_target(response: &reqwest::Response) -> Option<String> {
     let location = response.headers().get(reqwest::header::LOCATION);
     let location = location.filter(|_| response.status().is_redirection())?;
     let target = response.url().join(location.to_str().ok()?).ok()?;
-    Some(format!(
-        "{}{:.200}",
-        target.origin().ascii_serialization(),
+    let origin = target.origin();
+    let shown = format!(
+        "{:.200}{:.200}",
+        origin.ascii_serialization(),
         target.path()
-    ))
+    );
+    origin.is_tuple().then_some(shown)
 }
 
 /// The guard's refusal without the address that it refused.

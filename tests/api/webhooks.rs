@@ -33,7 +33,7 @@ impl Receiver {
         url
     }
 
-    fn answer(&self, statuses: &[StatusCode]) {
+    pub(super) fn answer(&self, statuses: &[StatusCode]) {
         self.answers.lock().unwrap().extend(statuses);
     }
 
@@ -58,7 +58,9 @@ async fn receive(
     receiver.got.lock().unwrap().push((headers, body));
     let status = receiver.answers.lock().unwrap().pop_front();
     let mut headers = HeaderMap::new();
-    headers.insert("location", "http://127.0.0.1:1/elsewhere".parse().unwrap());
+    let target = "http://me:secret@127.0.0.1:1/elsewhere?token=secret";
+    headers.insert("location", target.parse().unwrap());
+    headers.insert("retry-after", "20".parse().unwrap());
     (status.unwrap_or(StatusCode::NO_CONTENT), headers)
 }
 

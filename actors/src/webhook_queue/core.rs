@@ -21,7 +21,7 @@ use cluster::model::{
 };
 
 use super::due::{Due, DueIndex, Look};
-use super::receivers::{Pace, Receiver, Receivers};
+use super::receivers::{Pace, Receiver, Receivers, requested_until};
 use super::shares::{Load, Route, Shares, Spent};
 use crate::ports::{Answered, Times};
 
@@ -263,14 +263,14 @@ impl QueueCore {
         if let Some(flight) = self.sending.remove(&delivery.id) {
             self.spent.add(&flight.route.workspace, took, now);
             let took = Duration::from_millis(took);
-            let has_answered = answered.status.is_some();
-            self.note(flight.receiver, began.ran, took, has_answered, schedule);
+            self.note(flight.receiver, began.ran, took, answered, schedule);
         }
         let verdict = match answered.status {
             Some(200..=299) => DeliveryVerdict::Delivered,
             Some(410) => DeliveryVerdict::Gone,
             _ => match schedule.next(delivery.tries, now, jitter) {
-                Some(due) => DeliveryVerdict::Retry(due),
+                // Unlike the receiver's pause, the due time survives a failover.
+                Some(due) => DeliveryVerdict::Retry(due.max(requested_until(answered, now))),
                 None => DeliveryVerdict::GiveUp,
             },
         };
@@ -296,16 +296,16 @@ impl QueueCore {
         schedule: &Schedule,
     ) {
         let took = Duration::from_millis(now.millis_since(began));
-        let has_answered = answered.status.is_some();
         let receiver = Receiver::Endpoint(endpoint);
-        self.note(receiver, began, took, has_answered, schedule);
+        self.note(receiver, began, took, answered, schedule);
     }
 
-    /// Whether an endpoint is too slow to be sent what it can do without.
-    pub(super) fn is_slow(&self, endpoint: EndpointId) -> bool {
-        self.receivers
-            .as_ref()
-            .is_some_and(|known| known.pace(&Receiver::Endpoint(endpoint)) == Pace::Slow)
+    /// Whether an endpoint is slow or paused, and so is not sent what it can do without.
+    pub(super) fn is_throttled(&self, endpoint: EndpointId, now: RanTime) -> bool {
+        let receiver = Receiver::Endpoint(endpoint);
+        self.receivers.as_ref().is_some_and(|known| {
+            known.pace(&receiver) == Pace::Slow || known.is_held(&receiver, now)
+        })
     }
 
     fn note(
@@ -313,11 +313,11 @@ impl QueueCore {
         receiver: Receiver,
         began: RanTime,
         took: Duration,
-        has_answered: bool,
+        answered: &Answered,
         schedule: &Schedule,
     ) {
         if let Some(receivers) = &mut self.receivers {
-            receivers.tried(receiver, began, took, has_answered, schedule);
+            receivers.tried(receiver, began, took, answered, schedule);
         }
     }
 
@@ -342,7 +342,7 @@ fn untried(delivery: DeliveryId, now: LogTime) -> DeliveryResult {
     given_up(
         delivery,
         now,
-        "not attempted: the receiver has been responding too slowly",
+        "not attempted: the receiver has been responding too slowly, or asking for pauses",
     )
 }
 

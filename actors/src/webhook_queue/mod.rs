@@ -274,14 +274,17 @@ impl WebhookQueueState {
                     .get(&job.workspace)
                     .copied()
                     .unwrap_or(0);
-                if !follows || self.core.is_slow(endpoint.id) || !PROGRESS.admit(own, total) {
+                let began = self.args.clock.ran();
+                if !follows
+                    || self.core.is_throttled(endpoint.id, began)
+                    || !PROGRESS.admit(own, total)
+                {
                     continue;
                 }
                 *self
                     .progress_in_flight
                     .entry(job.workspace.clone())
                     .or_default() += 1;
-                let began = self.args.clock.ran();
                 let sending = self
                     .args
                     .webhooks
@@ -315,6 +318,7 @@ fn late() -> Answered {
     Answered {
         status: None,
         error: Some("timed out waiting for a response".to_owned()),
+        retry_after: None,
     }
 }
 

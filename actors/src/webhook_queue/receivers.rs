@@ -1,6 +1,6 @@
 //! How soon receivers answer. One that is slow gets one try at a time, and while it does not
-//! answer at all, none before a delay that grows. What is known is in memory; a new leader
-//! takes it from the committed attempts.
+//! answer at all, none before a delay that grows. One that responds with 429 or `Retry-After` is paused too.
+//! What is known is in memory; a new leader takes it from the committed attempts, which lack that header.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,14 +10,16 @@ use cluster::model::{Delivery, DeliveryAttempt, EndpointId, LogTime, RanTime, Ta
 use url::Url;
 
 use super::core::Schedule;
-use crate::ports::Times;
+use crate::ports::{Answered, Times};
 
 /// A try that takes at least this long makes its receiver slow: half of the longest that a
 /// receiver may take.
 const SLOW: Duration = Duration::from_secs(5);
 
-/// Longest time between two tries at a receiver that does not answer.
+/// Longest time between two tries at a receiver that does not answer, or asks for a pause.
 const LONGEST_HOLD: Duration = Duration::from_secs(600);
+
+const TOO_MANY_REQUESTS: u16 = 429;
 
 /// From so many receivers on, those that were sent nothing for [`FORGET`] are dropped.
 const MANY: usize = 4096;
@@ -75,6 +77,10 @@ struct Seen {
     ended: RanTime,
     /// Not tried before this.
     held_until: RanTime,
+    /// Responses in a row that asked for a pause, counted like `unanswered`.
+    refusals: usize,
+    /// The end of that pause. The success of a concurrent try does not shorten it.
+    paused_until: RanTime,
 }
 
 /// The receivers of the last while.
@@ -106,9 +112,13 @@ impl Receivers {
         for (receiver, (_, attempts)) in latest {
             for attempt in attempts {
                 let took = Duration::from_millis(attempt.duration_millis.into());
-                let has_answered = attempt.status.is_some();
+                let answered = Answered {
+                    status: attempt.status,
+                    error: None,
+                    retry_after: None,
+                };
                 let began = in_running_time(attempt.at, times);
-                receivers.tried(receiver.clone(), began, took, has_answered, schedule);
+                receivers.tried(receiver.clone(), began, took, &answered, schedule);
             }
         }
         receivers
@@ -120,7 +130,7 @@ impl Receivers {
         receiver: Receiver,
         began: RanTime,
         took: Duration,
-        has_answered: bool,
+        answered: &Answered,
         schedule: &Schedule,
     ) {
         let ended = after(began, took);
@@ -133,17 +143,32 @@ impl Receivers {
             unanswered: 0,
             ended: RanTime(0),
             held_until: RanTime(0),
+            refusals: 0,
+            paused_until: RanTime(0),
         });
         seen.is_slow = took >= SLOW;
-        if !seen.is_slow || has_answered {
+        if !seen.is_slow || answered.status.is_some() {
             seen.unanswered = 0;
         } else if began >= seen.ended {
             seen.unanswered += 1;
         }
+        if answered.retry_after.is_some() || answered.status == Some(TOO_MANY_REQUESTS) {
+            if began >= seen.ended || seen.refusals == 0 {
+                seen.refusals += 1;
+            }
+            let until = match answered.retry_after {
+                Some(_) => requested_until(answered, ended),
+                None => after(ended, backoff(seen.refusals - 1, schedule)),
+            };
+            seen.paused_until = seen.paused_until.max(until);
+        } else {
+            seen.refusals = 0;
+        }
         seen.ended = seen.ended.max(ended);
-        seen.held_until = match hold(seen.unanswered, schedule) {
-            Duration::ZERO => RanTime(0),
-            hold => after(ended, hold),
+        seen.held_until = match seen.unanswered.checked_sub(2) {
+            // The first try without an answer may be chance.
+            None => RanTime(0),
+            Some(step) => after(ended, backoff(step, schedule)),
         };
     }
 
@@ -160,10 +185,10 @@ impl Receivers {
     pub(super) fn is_held(&self, receiver: &Receiver, now: RanTime) -> bool {
         self.seen
             .get(receiver)
-            .is_some_and(|seen| seen.held_until > now)
+            .is_some_and(|seen| seen.held_until.max(seen.paused_until) > now)
     }
 
-    /// Whether a due delivery has waited for its slow receiver for longer than all its tries
+    /// Whether a due delivery has waited for its slow or pausing receiver for longer than all its tries
     /// would have taken to fail: it then fails untried, so that what waits for a receiver that
     /// is gone stays bounded.
     pub(super) fn has_outwaited(
@@ -178,18 +203,21 @@ impl Receivers {
         let began = delivery.attempts.get(tries);
         let began = began.map_or(delivery.due, |first| in_running_time(first.at, times));
         let all: Duration = schedule.delays.iter().sum();
-        self.pace(receiver) == Pace::Slow
+        let seen = self.seen.get(receiver);
+        seen.is_some_and(|seen| seen.is_slow || seen.refusals > 0)
             && after(delivery.due, LONGEST_HOLD) < times.ran
             && after(began, all + LONGEST_HOLD) < times.ran
     }
 }
 
-/// How long a receiver rests after so many tries in a row without an answer: not after the
-/// first, which may be chance; then as long as a delivery waits for its next try.
-fn hold(unanswered: usize, schedule: &Schedule) -> Duration {
-    let Some(step) = unanswered.checked_sub(2) else {
-        return Duration::ZERO;
-    };
+/// The end of the pause that a response's `Retry-After` asks for at `now`.
+pub(super) fn requested_until(answered: &Answered, now: RanTime) -> RanTime {
+    let delay = answered.retry_after.unwrap_or_default();
+    after(now, delay.min(LONGEST_HOLD))
+}
+
+/// How long a receiver rests after `step` earlier rests: as long as a delivery waits for its next try.
+fn backoff(step: usize, schedule: &Schedule) -> Duration {
     let delay = schedule.delays.get(step).or(schedule.delays.last());
     delay.map_or(Duration::ZERO, |delay| (*delay).min(LONGEST_HOLD))
 }

@@ -1,6 +1,7 @@
 //! What is leased, in which order, and what follows from a try.
 
 mod due;
+mod pauses;
 mod shares;
 
 use std::time::Duration;
@@ -127,14 +128,19 @@ impl World {
 
     /// A try that took so many milliseconds has ended.
     fn sent_after(&mut self, id: DeliveryId, status: Option<u16>, took: u64) {
-        let delivery = self.state.deliveries[&id].as_ref().clone();
         let answered = Answered {
             status,
             error: None,
+            retry_after: None,
         };
+        self.answered(id, &answered, took);
+    }
+
+    fn answered(&mut self, id: DeliveryId, answered: &Answered, took: u64) {
+        let delivery = self.state.deliveries[&id].as_ref().clone();
         let (began, now) = (self.times(), RanTime(self.now + took));
         self.core
-            .sent(&delivery, began, &answered, now, &Schedule::default(), 0.0);
+            .sent(&delivery, began, answered, now, &Schedule::default(), 0.0);
     }
 }
 

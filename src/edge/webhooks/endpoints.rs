@@ -149,16 +149,11 @@ pub(crate) async fn test(
     let outcome = edge.test_call(&endpoint).await?;
     let duration_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
     let (status, error) = match outcome {
-        Ok(status) => (Some(status), None),
+        Ok(reply) => (Some(reply.status), reply.error),
         Err(reason) => (None, Some(reason)),
     };
-    let delivered = status.is_some_and(|status| (200..300).contains(&status));
-    let error = error.or_else(|| {
-        let status = status.filter(|_| !delivered)?;
-        Some(format!("the receiver returned HTTP {status}"))
-    });
     Ok(Json(TestBody {
-        delivered,
+        delivered: error.is_none(),
         status,
         error,
         duration_ms,

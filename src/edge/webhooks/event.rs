@@ -16,7 +16,7 @@ use crate::error::ApiError;
 use crate::renders::as_of;
 use crate::store::{StoreError, keys};
 use crate::timestamp::rfc3339;
-use crate::webhook::Message;
+use crate::webhook::{Message, Reply};
 
 #[derive(Serialize)]
 struct EventBody<'a> {
@@ -147,7 +147,7 @@ impl Shared {
     pub(super) async fn test_call(
         &self,
         endpoint: &Endpoint,
-    ) -> Result<Result<u16, String>, ApiError> {
+    ) -> Result<Result<Reply, String>, ApiError> {
         let about = json!({"id": endpoint.id.to_string(), "object": "webhook"});
         let (id, body) = self.fresh_event("webhook.test", about)?;
         let secret = self.endpoint_secret(endpoint).await?;

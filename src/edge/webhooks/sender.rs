@@ -112,13 +112,10 @@ async fn send(api: &Edge, delivery: &Delivery) -> Result<Answered, &'static str>
 
 async fn answer_to(api: &Edge, message: &Message<'_>) -> Answered {
     match api.send_webhook(message).await {
-        Ok(status @ 200..=299) => Answered {
-            status: Some(status),
-            error: None,
-        },
-        Ok(status) => Answered {
-            status: Some(status),
-            error: Some(format!("the receiver returned HTTP {status}")),
+        Ok(reply) => Answered {
+            status: Some(reply.status),
+            error: reply.error,
+            retry_after: reply.retry_after,
         },
         Err(reason) => failed(reason),
     }
@@ -128,5 +125,6 @@ fn failed(reason: impl Into<String>) -> Answered {
     Answered {
         status: None,
         error: Some(reason.into()),
+        retry_after: None,
     }
 }
