@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use reqwest::StatusCode;
 
-use super::hub::{Backoff, Hub};
+use super::hub::{Backoff, Hub, is_refusal};
 use crate::cli::progress;
 use crate::store::hash_file;
 
@@ -98,6 +98,9 @@ impl Remote {
                 anyhow::Ok(())
             };
             if let Err(error) = attempt.await {
+                if is_refusal(&error) {
+                    return Err(error.context(format!("the hub refused {}", self.path)));
+                }
                 if file.metadata()?.len() > reached {
                     reached = file.metadata()?.len();
                     backoff = Backoff::default();

@@ -31,10 +31,20 @@ struct Rejected {
     retry_after: Option<Duration>,
 }
 
+/// Whether the hub has responded with a status that a retry would get again.
+pub(super) fn is_refusal(error: &anyhow::Error) -> bool {
+    error.downcast_ref().is_some_and(|rejected: &Rejected| {
+        !rejected.status.is_server_error() && !matches!(rejected.status.as_u16(), 408 | 429)
+    })
+}
+
 fn advice(status: StatusCode) -> &'static str {
     match status {
         StatusCode::TOO_MANY_REQUESTS => "; an access token in HF_TOKEN raises the rate limit",
         StatusCode::UNAUTHORIZED => "; check HF_TOKEN",
+        StatusCode::FORBIDDEN => {
+            "; check that HF_TOKEN has access to the model, and that no mirror or proxy blocks it"
+        }
         StatusCode::NOT_FOUND => "; check the name",
         _ => "",
     }
@@ -143,12 +153,7 @@ impl Backoff {
     /// Waits until the next attempt, or returns `error` if there is none.
     pub(super) async fn wait(&mut self, error: anyhow::Error) -> anyhow::Result<()> {
         let rejected = error.downcast_ref::<Rejected>();
-        let is_transient = match rejected {
-            Some(rejected) => {
-                rejected.status.is_server_error() || matches!(rejected.status.as_u16(), 408 | 429)
-            }
-            None => !error.is::<std::io::Error>(),
-        };
+        let is_transient = !is_refusal(&error) && !error.is::<std::io::Error>();
         let asked = rejected
             .and_then(|rejected| rejected.retry_after)
             .unwrap_or_default();

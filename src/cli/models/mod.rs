@@ -191,4 +191,23 @@ mod tests {
         pinned(&hub, &remote, &model).await.unwrap();
         assert_eq!(fs::read_to_string(model).unwrap(), WEIGHTS);
     }
+
+    #[tokio::test]
+    async fn a_refusal_is_not_called_an_interruption() {
+        let directory = tempfile::tempdir().unwrap();
+        for (status, advice) in [(401, "HF_TOKEN"), (403, "has access"), (404, "the name")] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let hub = Hub::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+            let status = axum::http::StatusCode::from_u16(status).unwrap();
+            let router = Router::new().fallback(async move || status);
+            tokio::spawn(axum::serve(listener, router).into_future());
+            let pulled = pinned(&hub, &people(), &directory.path().join("people.onnx")).await;
+            let message = format!("{:#}", pulled.unwrap_err());
+            let start = format!("the hub refused onnx/model.onnx: the hub responded with {status}");
+            assert!(
+                message.starts_with(&start) && message.contains(advice),
+                "{message}"
+            );
+        }
+    }
 }
