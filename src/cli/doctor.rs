@@ -42,6 +42,8 @@ const GSTREAMER_ADVICE: &str =
 
 const SPEECH_ENGINE_ADVICE: &str = "for captions from speech, install the package or run `make speech`, \
     then run `framelane models pull base`";
+const ONNX_RUNTIME_ADVICE: &str = "for voices, faces and background removal, install the package, run `make speech`, \
+    or set models.runtime to another library";
 const MEMORY_ADVICE: &str = "renders at the maximum resolution may run out of memory: lower limits.pixels or render.slots, \
  or raise render.worker_memory";
 const YT_DLP_ADVICE: &str = "to import from video pages, install ffmpeg and a current yt-dlp: \
@@ -84,8 +86,11 @@ pub(super) fn run(
     findings.extend(check_redis(&settings)?);
     findings.push(check_yt_dlp(&settings));
     findings.push(check_speech(&settings)?);
+    let onnx_runtime = check_onnx_runtime(&settings);
+    let faces = check_faces(&settings, &onnx_runtime);
+    findings.push(onnx_runtime);
     findings.extend(check_voices(&settings)?);
-    findings.push(check_faces(&settings));
+    findings.push(faces);
     findings.push(check_people(&settings)?);
     findings.extend(check_sandbox(&settings)?);
     let healthy = findings.iter().all(|finding| finding.ok);
@@ -319,19 +324,29 @@ fn check_speech(settings: &Settings) -> anyhow::Result<Finding> {
     )
 }
 
+fn check_onnx_runtime(settings: &Settings) -> Finding {
+    const WHAT: &str = "ONNX Runtime";
+    match settings.models.runtime_file() {
+        Ok(file) => match crate::worker::OnnxModel::check_runtime(&file) {
+            Ok(()) => found(WHAT, file.display().to_string()),
+            Err(error) => Finding {
+                advice: Some(ONNX_RUNTIME_ADVICE),
+                ..warning(WHAT, format!("{error:#}"))
+            },
+        },
+        Err(reason) => Finding {
+            absent: true,
+            ..found(WHAT, reason)
+        },
+    }
+}
+
 fn check_voices(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     let (voices, warnings) = runtime.block_on(crate::roles::voices::check(settings));
-    let mut findings = vec![match settings.models.runtime_file() {
-        Ok(file) => found("ONNX Runtime", file.display().to_string()),
-        Err(reason) => Finding {
-            absent: true,
-            ..found("ONNX Runtime", reason)
-        },
-    }];
-    findings.push(match &voices.local {
+    let mut findings = vec![match &voices.local {
         Some(local) => {
             let mut names: Vec<String> = local.names().map(str::to_owned).collect();
             names[0] += " (default)";
@@ -342,15 +357,23 @@ fn check_voices(settings: &Settings) -> anyhow::Result<Vec<Finding>> {
             advice: Some("for text-to-speech, run `framelane models pull af_heart`"),
             ..found("voices", "none".to_owned())
         },
-    });
-    let providers = voices.providers.keys();
-    findings.extend(providers.map(|name| found("speech provider", format!("{name} (not called)"))));
+    }];
+    for (name, provider) in &voices.providers {
+        findings.push(match provider.shutdown_notice() {
+            Some(notice) => warning("speech provider", format!("{name}: {notice}")),
+            None => found("speech provider", format!("{name} (not called)")),
+        });
+    }
     findings.extend(warnings.into_iter().map(|reason| warning("voices", reason)));
     Ok(findings)
 }
 
-fn check_faces(settings: &Settings) -> Finding {
+fn check_faces(settings: &Settings, onnx_runtime: &Finding) -> Finding {
     match settings.face_model() {
+        Ok(Some(_)) if onnx_runtime.warning => warning(
+            "faces",
+            "this node cannot detect faces: ONNX Runtime does not load".to_owned(),
+        ),
         Ok(Some(files)) => {
             let path = files.model.display().to_string();
             match crate::store::hash_file(&files.model) {

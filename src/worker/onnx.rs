@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use anyhow::{Context as _, anyhow};
-use ort::environment::Environment;
+use ort::environment::{Environment, EnvironmentBuilder};
 use ort::session::Session;
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +23,14 @@ impl OnnxModel {
     pub const FACES: &str = "face_detection_yunet_2023mar.onnx";
     /// That of the model for `remove_background`.
     pub const PEOPLE: &str = "selfie_segmentation.onnx";
+
+    /// Loads the ONNX Runtime `library` into this process.
+    ///
+    /// # Errors
+    /// Why workers cannot use it.
+    pub fn check_runtime(library: &Path) -> anyhow::Result<()> {
+        quietly(|| open(library)).map(drop)
+    }
 
     /// Loads it for one thread. `name` is what `models pull` calls it.
     pub(crate) fn load(&self, name: &str) -> anyhow::Result<Session> {
@@ -46,7 +54,18 @@ impl OnnxModel {
 }
 
 fn start(library: &Path) -> anyhow::Result<Environment> {
-    quietly(|| Ok(ort::init_from(library)?.with_telemetry(false).build()?))
+    quietly(|| Ok(open(library)?.with_telemetry(false).build()?))
+}
+
+fn open(library: &Path) -> anyhow::Result<EnvironmentBuilder> {
+    ort::init_from(library).map_err(|error| match error {
+        ort::LoadDynamicError::BadVersion { version_str, .. } => anyhow!(
+            "`{}` is version {version_str}, but 1.{} or newer is required",
+            library.display(),
+            ort::MINOR_VERSION
+        ),
+        other => other.into(),
+    })
 }
 
 /// Runs `load` without stderr, which the node logs: Debian's build prints 116 kB of harmless schema errors.

@@ -69,9 +69,11 @@ impl Mock {
             ("impatient_openai", KINDS[0], "", "1s"),
             ("impatient_elevenlabs", KINDS[1], "", "1s"),
             ("mini", KINDS[0], "", "5m"),
+            ("v3", KINDS[1], "", "5m"),
         ] {
             let model = match name {
                 "mini" => "gpt-4o-mini-tts",
+                "v3" => "eleven_v3",
                 _ => "m",
             };
             config += &format!(
@@ -129,7 +131,12 @@ async fn respond(
         );
     } else {
         assert_eq!(headers["xi-api-key"], KEY);
-        assert_eq!(body, json!({"text": text, "model_id": "m"}));
+        let expected = match text {
+            "Plain v3" => json!({"text": text, "model_id": "eleven_v3"}),
+            "Fast v2" => json!({"text": text, "model_id": "m", "voice_settings": {"speed": 1.2}}),
+            _ => json!({"text": text, "model_id": "m"}),
+        };
+        assert_eq!(body, expected);
         let times = |first| {
             Vec::from_iter(
                 text.chars()
@@ -351,5 +358,57 @@ async fn a_restart_does_not_pay_again_even_without_a_cache() -> Result<()> {
     server.start_again().await?;
     server.api()?.completed(&id, RENDER_LIMIT).await?;
     assert_eq!(["paid", "stalled"].map(|text| mock.count(text)), [1, 2]);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_rate_is_sent_or_refused() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (mock, options) = Mock::start(&turn.bench, node().with("SPEECH__MODEL", &"off")).await?;
+    let server = options.start().await?;
+    let api = &server.api()?;
+    for (text, provider, rate) in [("Plain v3", "v3", 1.0), ("Fast v2", "elevenlabs", 1.2)] {
+        let task = spoken(
+            api,
+            &json!({"text": text, "provider": provider, "rate": rate}),
+        )
+        .await?;
+        assert_eq!(task["status"], "completed", "{task}");
+    }
+    let task = spoken(
+        api,
+        &json!({"text": "Fast v3", "provider": "v3", "rate": 1.2}),
+    )
+    .await?;
+    let error = &task["error"];
+    assert_eq!(error["code"], "speech_provider_failed", "{task}");
+    assert!(
+        error.to_string().contains("eleven_v3 has no speed"),
+        "{task}"
+    );
+    assert_eq!(error["details"][0]["path"], "rate", "{task}");
+    assert_eq!(mock.count("Fast v3"), 0);
+    Ok(())
+}
+
+/// Nothing is spoken, so the provider is never called.
+#[tokio::test]
+async fn a_node_with_the_default_url_of_openai_starts_and_doctor_warns() -> Result<()> {
+    let turn = shared_turn().await?;
+    let file = turn.bench.file("providers.toml");
+    let config = "[speech.providers.narrator]\nkind = 'openai'\nmodel = 'tts-1'\nvoice = 'alloy'";
+    std::fs::write(&file, config)?;
+    let options = node().variable("FRAMELANE_CONFIG", &file.to_string_lossy());
+    let server = options.start().await?;
+    let capabilities = server.api()?.get("/v1/capabilities").await?.body;
+    assert!(
+        capabilities.to_string().contains("narrator"),
+        "{capabilities}"
+    );
+    let report = options.call(&["doctor"]).await?;
+    let is_it = |line: &str| {
+        line.starts_with("WARNING speech provider: narrator") && line.contains("2027-01-06")
+    };
+    assert!(report.lines().any(is_it), "{report}");
     Ok(())
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use cluster::model::{Digest, Failure};
 use framelane_model::speech::SynthesisRequest;
 use reqwest::header::{self, HeaderMap, HeaderValue};
-use reqwest::{Client, Response, StatusCode, redirect};
+use reqwest::{Client, Response, StatusCode, Url, redirect};
 use serde_json::Value;
 
 use super::audio::BadResponse;
@@ -120,6 +120,43 @@ impl Provider {
         })
     }
 
+    /// A notice for the operator, if its URL is that of a service that has been shut down.
+    pub fn shutdown_notice(&self) -> Option<&'static str> {
+        let url = Url::parse(&self.base).ok()?;
+        let host = url.domain()?.trim_end_matches('.');
+        // Regions have their own subdomains.
+        (host == "api.openai.com" || host.ends_with(".api.openai.com")).then_some(
+            "OpenAI announced the shutdown of all its Speech API models for 2027-01-06; \
+             set the provider's url to a compatible server, or use another kind",
+        )
+    }
+
+    /// Rejects a request with an option that the model would ignore. `path` is that of the `speech` field.
+    pub(super) fn check(&self, request: &SynthesisRequest, path: &str) -> Result<(), Failure> {
+        if request.rate == 1.0 || self.settings.has_speed() {
+            return Ok(());
+        }
+        let message = format!(
+            "the speech provider {:?} cannot speak at the rate {}: its model {} has no speed setting; remove `rate`, or use another provider",
+            request.provider.as_deref().unwrap_or_default(),
+            request.rate,
+            self.settings.model
+        );
+        Err(failure::permanent(
+            CODE,
+            message,
+            Some(&format!("{path}.rate")),
+        ))
+    }
+
+    fn failure_message(&self, name: &str, reason: &str) -> String {
+        let message = format!("the speech provider {name:?} failed: {reason}");
+        match self.shutdown_notice() {
+            Some(notice) => format!("{message}. {notice}"),
+            None => message,
+        }
+    }
+
     pub(super) fn serves(&self, workspace: &str) -> bool {
         let allowed = &self.settings.workspaces;
         allowed.is_empty() || allowed.iter().any(|name| name == workspace)
@@ -161,7 +198,7 @@ impl Provider {
         path: &str,
     ) -> Result<Recording, Failure> {
         let name = request.provider.as_deref().unwrap_or_default();
-        let message = |reason: &str| format!("the speech provider {name:?} failed: {reason}");
+        let message = |reason: &str| self.failure_message(name, reason);
         let passing = |reason: &str| failure::passing(CODE, message(reason), Some(path));
         let permanent = |reason: &str| failure::permanent(CODE, message(reason), Some(path));
         let billing = &attempt.assignment.extension.billing;
@@ -418,6 +455,24 @@ mod tests {
             Value::Null,
         ] {
             assert!(!lacks_credit(&body), "{body}");
+        }
+    }
+
+    #[test]
+    fn a_failure_names_the_shutdown_only_at_the_url_of_openai() {
+        for (kind, url, is_shut_down) in [
+            ("openai", "", true),
+            ("openai", "https://API.openai.com.:443/v1/", true),
+            ("openai", "https://eu.api.openai.com", true),
+            ("openai", "https://api.openai.com.example/v1", false),
+            ("openai", "http://127.0.0.1:8880/api.openai.com", false),
+            ("elevenlabs", "", false),
+        ] {
+            let settings = json!({"kind": kind, "url": url, "model": "m", "voice": "v"});
+            let provider = Provider::new(&serde_json::from_value(settings).unwrap()).unwrap();
+            let message = provider.failure_message("narrator", "it responded with 404");
+            assert!(message.contains("it responded with 404"));
+            assert_eq!(message.contains("2027-01-06"), is_shut_down, "{kind} {url}");
         }
     }
 }

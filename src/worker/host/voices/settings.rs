@@ -81,6 +81,11 @@ fn default_concurrency() -> u16 {
 }
 
 impl ProviderSettings {
+    /// Whether the model applies a `speed`. The `eleven_v3` models ignore it, also behind a gateway.
+    pub(super) fn has_speed(&self) -> bool {
+        !self.model.contains("eleven_v3")
+    }
+
     /// Checks the values, and returns the base URL without a slash at its end.
     ///
     /// # Errors

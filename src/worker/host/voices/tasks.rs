@@ -140,7 +140,12 @@ impl Speak {
 
     fn speaker<'a>(&self, attempt: Attempt<'a>) -> Result<Speaker<'a>, Failure> {
         let workspace = &attempt.assignment.workspace;
-        attempt.shared.voices.speaker(&self.request, workspace)
+        let speaker = attempt.shared.voices.speaker(&self.request, workspace)?;
+        // This precedes the cache, which may hold a recording whose rate was ignored.
+        if let Speaker::Provider(provider) = speaker {
+            provider.check(&self.request, &self.path)?;
+        }
+        Ok(speaker)
     }
 }
 
