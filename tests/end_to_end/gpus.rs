@@ -92,6 +92,26 @@ async fn slots_are_spread_over_the_identical_cards() -> Result<()> {
 }
 
 #[tokio::test]
+async fn cards_on_bus_0_are_told_apart_by_their_domain() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (options, cards) = with_cards::<3>(&turn)?;
+    for (card, fault) in cards.iter().zip(["own-domain", "own-domain", "no-address"]) {
+        fs::write(card.join(fault), "")?;
+    }
+    fs::write(cards[1].join("replaced"), "")?;
+    let options = options.with("RENDER__ADAPTER", &"0002:00:00.0");
+    let server = options.start().await?;
+    let node = listed(&server).await?;
+    ensure!(node["gpu"].to_string().contains("Other GPU"), "{node}");
+    let report = options.call(&["doctor"]).await?;
+    ensure!(
+        report.contains("Fake GPU at 0001:00:00.0") && !report.contains("0000:00:00.0"),
+        "{report}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_card_that_fails_in_the_sandbox_is_reported_everywhere() -> Result<()> {
     const WARNING: &str = "Fake GPU at 0000:01:00.0 is unusable inside the worker sandbox";
     let turn = shared_turn().await?;

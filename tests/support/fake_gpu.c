@@ -61,7 +61,9 @@ static void vkGetPhysicalDeviceProperties(void *gpu, Properties *properties) {
 static void vkGetPhysicalDeviceProperties2(void *gpu, Chain *chain) {
     real_vkGetPhysicalDeviceProperties2(gpu, chain);
     for (; chain; chain = chain->next) {
-        if (chain->type == PCI_BUS_INFO) chain->bus = BUS;
+        if (chain->type != PCI_BUS_INFO || HAS_FAULT("no-address")) continue;
+        if (HAS_FAULT("own-domain")) chain->domain = BUS;
+        else chain->bus = BUS;
     }
 }
 
