@@ -442,8 +442,33 @@ fn a_seek_finds_the_parameter_sets_of_an_earlier_keyframe() {
     }
 }
 
+#[test]
+fn a_seek_past_references_that_are_labelled_disposable_gives_the_frames_of_a_full_decode() {
+    const TRAIL_N: u8 = 0;
+    const TRAIL_R: u8 = 1;
+    let encoder =
+        "-c:v libx265 -preset ultrafast -x265-params log-level=error:open-gop=0:keyint=30";
+    edited_seeks_equal_a_full_decode(encoder, 31, |file| {
+        let mut at = file.windows(4).position(|kind| kind == b"mdat").unwrap() + 4;
+        let mut relabelled = 0;
+        while &file[at + 4..at + 8] != b"moov" {
+            if file[at + 4] == TRAIL_R << 1 {
+                file[at + 4] = TRAIL_N << 1;
+                relabelled += 1;
+            }
+            at += 4 + u32::from_be_bytes(file[at..at + 4].try_into().unwrap()) as usize;
+        }
+        assert!(relabelled > 30);
+    });
+}
+
 /// Seeks to every `step`th frame of a clip with these encoder options.
 fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
+    edited_seeks_equal_a_full_decode(encoder, step, |_| {});
+}
+
+/// The same after an `edit` of the file, which must not change its frames.
+fn edited_seeks_equal_a_full_decode(encoder: &str, step: usize, edit: fn(&mut [u8])) {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("clip.mp4");
     let arguments = format!("-f lavfi -i testsrc2=s=320x180:r=30:d=8 -pix_fmt yuv420p {encoder}");
@@ -454,6 +479,10 @@ fn seeks_equal_a_full_decode(encoder: &str, step: usize) {
     let frames: Vec<_> = (0..240)
         .map(|index| crate::support::footage::samples(&whole.frame(index).unwrap()))
         .collect();
+    let mut bytes = std::fs::read(&file).unwrap();
+    edit(&mut bytes);
+    let file = dir.path().join("edited.mp4");
+    std::fs::write(&file, bytes).unwrap();
     let is_wrong = |first: &u64| {
         let readers = [
             engine.open(&file, &video, *first, Access::Sequential),

@@ -59,7 +59,8 @@ pub(super) struct VideoReader {
 struct Running {
     stream: Stream,
     is_selected: bool,
-    /// It skips H.265 pre-roll. Damage in H.265 shows recycled buffers, whose content that changes.
+    /// It skips H.265 pre-roll. Damage in H.265 shows recycled buffers, whose content that changes. And a frame that is
+    /// labelled as non-reference may be one nevertheless.
     is_fragile: bool,
     /// The packet it began at, and the one before which it ends.
     from: usize,
@@ -284,8 +285,7 @@ impl VideoReader {
         self.stream = Some(Running {
             stream,
             is_selected,
-            is_fragile: skip_below > 0
-                && matches!(description.codec, Codec::H265 | Codec::H265ByteStream),
+            is_fragile: (skip_below > 0 || until.is_some()) && is_h265(&description),
             from,
             until,
             counted,
@@ -321,6 +321,12 @@ impl VideoReader {
             &self.file,
             Feeding {
                 fixed_crop: SpsCrop::of(&description.codec, &description.config, &bytes),
+                // It does not report a missing reference.
+                skip_below: if is_h265(description) {
+                    0
+                } else {
+                    feeding.skip_below
+                },
                 ..feeding.clone()
             },
             description,
@@ -480,6 +486,9 @@ impl VideoReader {
                 .take_if(|one| one.is_fragile && one.stream.has_errors())
             {
                 self.skips_preroll = false;
+                if self.access == Access::Single {
+                    self.access = Access::Sequential;
+                }
                 self.begin(running.from, packet)?;
             }
             if let Some(picture) = self.picture(mark).cloned() {
@@ -529,6 +538,10 @@ impl VideoReader {
             return Ok(picture);
         }
     }
+}
+
+fn is_h265(description: &Description) -> bool {
+    matches!(description.codec, Codec::H265 | Codec::H265ByteStream)
 }
 
 fn warn_unsupported(reason: &str) {

@@ -4,7 +4,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use gstreamer as gst;
@@ -35,6 +35,9 @@ const DAMAGE: [&str; 17] = [
     "cabac_max_bin",
     "outside the valid range",
 ];
+/// What the H.265 decoder logs when it substitutes a grey frame for a reference. A stream that begins amid a group lacks
+/// some too, so it is not damage.
+const MISSING_REFERENCE: &str = "Could not find ref";
 /// What gst-libav logs when it drops an intact packet.
 const DROPPED_PACKET: &str = "Couldn't get codec frame";
 /// Ranks that are kept of one decoder.
@@ -46,6 +49,7 @@ pub(super) struct DecodeErrors {
     ranks: Mutex<BTreeSet<u64>>,
     /// Rank of the packet that it was given last.
     given: AtomicU64,
+    lacks_reference: AtomicBool,
 }
 
 thread_local! {
@@ -104,7 +108,16 @@ impl DecodeErrors {
         !ranks.is_empty()
     }
 
-    fn note(&self) {
+    /// Whether a frame has referred to one that the decoder did not have.
+    pub(super) fn lacks_reference(&self) -> bool {
+        self.lacks_reference.load(Ordering::Relaxed)
+    }
+
+    fn note_missing_reference(&self) {
+        self.lacks_reference.store(true, Ordering::Relaxed);
+    }
+
+    fn note_damage(&self) {
         let mut ranks = self.ranks.lock().unwrap_or_else(PoisonError::into_inner);
         if ranks.len() < MOST {
             ranks.insert(self.given.load(Ordering::Relaxed));
@@ -138,7 +151,10 @@ fn listen() {
             return;
         }
         match message.get() {
-            Some(text) if is_damage(&text) => note(),
+            Some(text) if is_damage(&text) => report(DecodeErrors::note_damage),
+            Some(text) if text.contains(MISSING_REFERENCE) => {
+                report(DecodeErrors::note_missing_reference);
+            }
             Some(text) if text.contains(DROPPED_PACKET) => HAS_DROPPED_PACKET.set(true),
             _ => {}
         }
@@ -150,11 +166,12 @@ fn is_damage(text: &str) -> bool {
     DAMAGE.iter().any(|part| text.contains(part))
 }
 
-fn note() {
+/// Calls `note` for the decoder that has logged.
+fn report(note: fn(&DecodeErrors)) {
     // The library may log while a thread ends, when its values are gone already.
     let decoding = DECODING.try_with(|decoding| decoding.try_borrow().ok()?.clone());
     let is_known = decoding.ok().flatten().is_some_and(|errors| {
-        errors.note();
+        note(&errors);
         true
     });
     if is_known {
@@ -163,7 +180,7 @@ fn note() {
     // On a thread of the library's own: of any of those that have some.
     let threaded = THREADED.lock().unwrap_or_else(PoisonError::into_inner);
     for errors in threaded.iter().filter_map(Weak::upgrade) {
-        errors.note();
+        note(&errors);
     }
 }
 

@@ -146,9 +146,9 @@ impl Pictures {
         }
     }
 
-    /// Whether the decoder has found errors in any packet so far.
+    /// Whether the decoder has found errors in any packet so far, or has lacked a reference frame.
     pub(super) fn has_errors(&self) -> bool {
-        self.errors.any()
+        self.errors.any() || self.errors.lacks_reference()
     }
 }
 

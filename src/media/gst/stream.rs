@@ -82,7 +82,7 @@ impl Stream {
         })
     }
 
-    /// Whether the decoder has found errors in any packet so far.
+    /// Whether the decoder has found errors in any packet so far, or has lacked a reference frame.
     pub(super) fn has_errors(&self) -> bool {
         matches!(&self.pictures, Source::Library(pictures) if pictures.has_errors())
     }
