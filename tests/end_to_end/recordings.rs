@@ -90,6 +90,22 @@ async fn jitter_loses_at_most_one_frame_more_than_in_ffmpeg() -> Result<()> {
 }
 
 #[tokio::test]
+async fn jitter_at_60_fps_shows_every_second_frame_at_30() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let origin = bench.origin().await?;
+    let server = node().start().await?;
+    let options = r"-vf settb=1/1000,setpts=(N/60+0.008*mod(43758*abs(sin(N))\,1))/TB -fps_mode passthrough -enc_time_base 1/1000";
+    let options = Vec::from_iter(options.split(' '));
+    numbered_clip(bench.scratch(), "a.mkv", "60", 120, &options);
+    let request = json!({"width": WIDTH, "height": HEIGHT, "frame_rate": 30, "duration": 1.9, "elements": [
+        {"type": "video", "source_url": origin.url("a.mkv")}]});
+    let shown = decoded_numbers(&bench.rendered(&server.api()?, &request).await?.file);
+    assert_eq!(shown, Vec::from_iter((0..114).step_by(2)));
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_clip_that_was_scaled_to_an_even_width_has_square_pixels() -> Result<()> {
     let turn = shared_turn().await?;
     let bench = &turn.bench;

@@ -10,8 +10,8 @@ use crate::composition::time::FrameRate;
 const ROUNDING: f64 = 1e6;
 /// The share by which rates that agree may differ. Heavy jitter makes a measured rate that uncertain.
 const AGREEMENT: f64 = 0.1;
-/// The most output frames that show one frame of a source that is evened out.
-const MAX_REPEATS: u32 = 6;
+/// The largest factor between the rates of the output and of a source that is evened out.
+const MAX_FACTOR: u32 = 6;
 /// The steps over which a rate is measured, so that jitter averages out.
 const WINDOW: usize = 8;
 /// One window in so many may be faster than the motion, as when a stalled recorder catches up.
@@ -46,21 +46,25 @@ impl FrameTable {
 
     /// Each frame follows the previous one by one period, unless that would move it by over half a period. Rounding to
     /// the output's frames would instead drop many wherever the source is half a frame out of phase with them. The period
-    /// is one frame of the output, or several.
+    /// is one frame of the output, several, or a whole fraction of one.
     fn evened_for(&self, rate: FrameRate) -> Option<Self> {
-        let numerator = i64::from(rate.numerator());
         let output = f64::from(rate.numerator()) / f64::from(rate.denominator());
-        let repeats = (1..=MAX_REPEATS).find(|repeats| {
-            let per_second = output / f64::from(*repeats);
-            let agrees = |own: f64| (own / per_second - 1.0).abs() <= AGREEMENT;
+        let per_second = |(source_frames, output_frames): (u32, u32)| {
+            output * f64::from(source_frames) / f64::from(output_frames)
+        };
+        let mut ratios = (1..=MAX_FACTOR).flat_map(|factor| [(1, factor), (factor, 1)]);
+        let ratio = ratios.find(|ratio| {
+            let agrees = |own: f64| (own / per_second(*ratio) - 1.0).abs() <= AGREEMENT;
             (self.nominal_rate().is_some_and(agrees) || self.average_rate().is_some_and(agrees))
-                && (*repeats == 1 || self.is_steady(per_second))
+                && (*ratio == (1, 1) || self.is_steady(per_second(*ratio)))
         })?;
-        if !self.has_jitter(output / f64::from(repeats)) || !self.packed.blanks.is_empty() {
+        if !self.has_jitter(per_second(ratio)) || !self.packed.blanks.is_empty() {
             return None;
         }
-        // A tick is a nanosecond divided by the rate's numerator.
-        let period = i64::from(rate.denominator()) * i64::from(repeats) * 1_000_000_000;
+        let (source_frames, output_frames) = ratio;
+        // A tick is a nanosecond divided by this numerator of the even rate.
+        let numerator = i64::from(rate.numerator()) * i64::from(source_frames);
+        let period = i64::from(rate.denominator()) * i64::from(output_frames) * 1_000_000_000;
         let end = self.end().checked_mul(numerator)?;
         let mut times: Vec<i64> = Vec::new();
         for time in self.times() {

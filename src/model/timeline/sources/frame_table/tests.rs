@@ -162,6 +162,19 @@ proptest! {
     }
 
     #[test]
+    fn jitter_drops_frames_evenly_at_a_fraction_of_the_rate(
+        errors in proptest::collection::vec(-20..=20_i64, 400), phase in 0..3000_i128, factor in 2..=4_i64,
+    ) {
+        // 60, 90 or 120 fps, whose times are off by up to a fifth of a frame.
+        let step = 3000 / factor;
+        let times = Vec::from_iter((0..).zip(&errors).map(|(frame, error)| step * frame + (error - errors[0]) * step / 100));
+        let table = FrameTable::new(90_000, 1, &times, 400 * step);
+        let evened = table.without_jitter(framelane_types::FrameRate::new(30, 1).unwrap());
+        let shown = Vec::from_iter((0..99).map(|frame| evened.nearest(MediaTime::new(3000 * frame + phase, 90_000)).unwrap()));
+        prop_assert!(shown.array_windows().all(|[one, next]| *next == one + factor.unsigned_abs()), "{shown:?}");
+    }
+
+    #[test]
     fn jitter_drops_no_frame_at_any_phase(errors in proptest::collection::vec(-8..=8_i64, 200), phase in 0..40_i128) {
         let times = Vec::from_iter((0..).zip(&errors).map(|(frame, error)| 40 * frame + error - errors[0]));
         let table = FrameTable::new(1000, 1, &times, 8000);
@@ -181,7 +194,7 @@ fn a_regular_source_with_dropped_frames_keeps_its_times() {
             .map(|frame| 40 * frame),
     );
     let table = FrameTable::new(1000, 1, &times, 8000);
-    for rate in [24, 25] {
+    for rate in [5, 12, 24, 25] {
         assert_eq!(
             *table.without_jitter(framelane_types::FrameRate::new(rate, 1).unwrap()),
             table
