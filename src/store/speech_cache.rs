@@ -10,7 +10,7 @@ use crate::segment_cache::record_use;
 use crate::{ObjectStore, Purpose, StoreError, keys};
 
 const CONCURRENT: usize = 16;
-/// Raised when the detector or the alignment changes. Entries of earlier versions are not read, but are purged.
+/// Raised when all entries are outdated, paid recordings too. Entries of earlier versions are not read, but are purged.
 const VERSION: u32 = 2;
 
 /// The entries of one source.

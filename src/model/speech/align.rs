@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use super::omissions::MIN_SPEECH;
 use super::{Chunk, Span, TimedWord, Transcribed, ends_clause};
 use crate::timeline::words;
 
@@ -92,6 +93,7 @@ impl Chunk {
                 spoken: None,
             });
         }
+        self.move_past_omissions(&mut words);
         self.move_past_pauses(&mut words);
         for group in words.chunk_by_mut(|one, next| self.region_of(one) == self.region_of(next)) {
             let region = self.region_of(&group[0]);
@@ -103,6 +105,21 @@ impl Chunk {
             chunk: self,
             language: recognized.language,
             words,
+        }
+    }
+
+    /// A word starts where the previous token ends, so a clause's first word would cover the speech that the engine has
+    /// omitted before it. The chunk's last word is exempt, because its end may be that of the audio.
+    fn move_past_omissions(&self, words: &mut [TimedWord]) {
+        for index in 0..words.len().saturating_sub(1) {
+            let word = &words[index];
+            let previous = words[..index].last();
+            let opens_clause =
+                previous.is_none_or(|previous| ends_clause(&previous.text, &word.text));
+            let start = word.end - usual_length(&word.text);
+            if opens_clause && self.speech_length((word.start, start)) >= MIN_SPEECH {
+                words[index].start = start;
+            }
         }
     }
 
@@ -148,6 +165,17 @@ impl Chunk {
             .max_by_key(|region| word.end.min(region.1) - word.start.max(region.0))
             .unwrap_or(self.span)
     }
+}
+
+/// The milliseconds that a slow speaker needs for `word`.
+fn usual_length(word: &str) -> i64 {
+    let length = |character: char| match character {
+        _ if character.is_numeric() || CURRENCIES.contains(&character) => 700,
+        _ if words::is_unspaced(character) => 300,
+        _ if character.is_alphabetic() => 80,
+        _ => 0,
+    };
+    200 + word.chars().map(length).sum::<i64>()
 }
 
 /// Moves consecutive words into their region. The first starts with it, and none is shorter than necessary.

@@ -158,7 +158,7 @@ impl Speech {
                     let mut own = first.words.clone();
                     for omission in first.omissions(requested) {
                         match known().find(|known| known.chunk == omission) {
-                            Some(second) => own.extend_from_slice(second.credible_words()),
+                            Some(second) => own.extend_from_slice(second.credible_words(first)),
                             None if is_used(omission.span) => missing.push(omission),
                             None => {}
                         }

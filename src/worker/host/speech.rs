@@ -19,8 +19,11 @@ use crate::speech::{Detected, REGIONS_FILE};
 use crate::store::speech_cache::Entries;
 use crate::store::{StoreError, digest};
 
-/// The start of the names of cached regions. Those of chunks start with their model's digest.
+/// The start of the names of cached regions.
 const REGIONS: &str = "regions";
+/// The same for chunks, before their model's digest. The number rises when the alignment changes: another version of the
+/// whole cache would also discard the recordings that were paid for.
+const CHUNKS: &str = "words-1-";
 
 /// The usage counter of audio that was transcribed for a task or render.
 const TRANSCRIBED_MS: Label = Label::new("transcribed_ms").expect("a valid label");
@@ -99,8 +102,10 @@ impl<'a> Cache<'a> {
         }
     }
 
+    /// The start of the names of the chunks that this node's model has transcribed.
     async fn model(self) -> Option<String> {
-        Some(self.shared.speech.as_ref()?.digest().await?.to_string())
+        let digest = self.shared.speech.as_ref()?.digest().await?;
+        Some(format!("{CHUNKS}{digest}"))
     }
 
     /// Gives the sources whose speech matters what is cached of it, and what the job's `transcribed` chunks have found.
@@ -124,7 +129,7 @@ impl<'a> Cache<'a> {
             _ => self
                 .model()
                 .await
-                .or_else(|| self.job.is_none().then(String::new)),
+                .or_else(|| self.job.is_none().then(|| CHUNKS.to_owned())),
         };
         for source in sources
             .iter_mut()

@@ -355,3 +355,25 @@ async fn a_script_gives_its_words_the_times_of_the_transcript() -> Result<()> {
     assert_eq!(result(&api, &task).await?["text"], scripted["text"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn an_opening_in_another_language_gets_its_words() -> Result<()> {
+    let turn = shared_turn().await?;
+    let bench = &turn.bench;
+    let [english, spanish] = [("en_US", 3), ("es_MX", 17)].map(|(locale, seconds)| {
+        format!("-t {seconds} -i /usr/share/asterisk/sounds/{locale}_f_Allison/demo-instruct.wav")
+    });
+    let arguments = format!("{english} {spanish} -filter_complex concat=2:0:1");
+    ffmpeg(bench, &arguments, "both.wav").await?;
+    let origin = bench.origin().await?;
+    let server = server().await?;
+    let api = server.api()?;
+    let task = transcribed(&api, &json!({"source_url": origin.url("both.wav")})).await?;
+    let transcript = result(&api, &task).await?;
+    let text = transcript["text"].as_str().unwrap();
+    assert!(
+        text.starts_with("If you would like to") && text.contains("usted desea"),
+        "{transcript}"
+    );
+    Ok(())
+}
