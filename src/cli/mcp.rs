@@ -215,8 +215,13 @@ impl Backend for Local {
             })
     }
 
-    fn table(&self, path: &str, sheet: Option<&str>) -> anyhow::Result<Value> {
-        let bytes = super::table_file::read(&self.resolve(Path::new(path))?, sheet)?;
+    fn table(
+        &self,
+        path: &str,
+        sheet: Option<&str>,
+        filtered_rows: Option<&str>,
+    ) -> anyhow::Result<Value> {
+        let bytes = super::table_file::read(&self.resolve(Path::new(path))?, sheet, filtered_rows)?;
         let (table, _) = Template::table_value("rows", &bytes).map_err(super::values::invalid)?;
         Ok(table)
     }

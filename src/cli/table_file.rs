@@ -4,14 +4,18 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::Mutex;
 
-use anyhow::{Context as _, ensure};
-use framelane_model::template::{SheetCsv, is_workbook};
+use anyhow::{Context as _, anyhow, ensure};
+use framelane_model::template::{FilteredRows, SheetCsv, SheetOptions, is_workbook};
 
 use crate::worker::program::OWN;
 use crate::worker::workbook::Converter;
 
-/// Its bytes, or those of a workbook's `sheet` as CSV.
-pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> {
+/// Its bytes, or those of a workbook's `sheet` as annotated CSV.
+pub(super) fn read(
+    file: &Path,
+    sheet: Option<&str>,
+    filtered_rows: Option<&str>,
+) -> anyhow::Result<Vec<u8>> {
     let name = file.to_string_lossy();
     ensure!(
         !name.starts_with("http://") && !name.starts_with("https://"),
@@ -28,9 +32,24 @@ pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> 
     }
     if !is_workbook(&bytes) {
         ensure!(sheet.is_none(), "--sheet: `{name}` is not a workbook");
+        ensure!(
+            filtered_rows.is_none(),
+            "--filtered-rows: `{name}` is not a workbook"
+        );
         return Ok(bytes);
     }
-    let csv = convert(&bytes, sheet).with_context(failed)?;
+    let filtered_rows = filtered_rows.map(str::parse::<FilteredRows>).transpose();
+    let options = SheetOptions {
+        sheet: sheet.map(str::to_owned),
+        filtered_rows: filtered_rows.map_err(|problem| anyhow!("filtered_rows {problem}"))?,
+        annotated: true,
+    };
+    let directory = std::path::absolute(file)?.with_file_name("");
+    let converter = Converter {
+        directory: directory.to_str().map(str::to_owned),
+        ..Converter::new(OWN)
+    };
+    let csv = convert(&converter, &bytes, &options).with_context(failed)?;
     if sheet.is_none() && !csv.others.is_empty() {
         errln!(
             "reading the sheet {:?}; --sheet chooses one of {:?}",
@@ -42,14 +61,14 @@ pub(super) fn read(file: &Path, sheet: Option<&str>) -> anyhow::Result<Vec<u8>> 
 }
 
 /// Converts one workbook at a time, however many MCP calls ask.
-fn convert(file: &[u8], sheet: Option<&str>) -> anyhow::Result<SheetCsv> {
+fn convert(converter: &Converter, file: &[u8], options: &SheetOptions) -> anyhow::Result<SheetCsv> {
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock();
     let convert = || {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        Ok(runtime.block_on(Converter::new(OWN).to_csv(file, sheet))?)
+        Ok(runtime.block_on(converter.to_csv(file, options))?)
     };
     // The caller's thread may belong to another runtime.
     std::thread::scope(|scope| scope.spawn(convert).join())

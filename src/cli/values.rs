@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use framelane_model::template::{Expanded, Missing, RowOptions, Template, UnfilledFields, Values};
+use framelane_model::template::{
+    Expanded, FilteredRows, Missing, RowOptions, Template, UnfilledFields, Values,
+};
 use serde_json::{Value, json};
 
 use super::api::{ApiError, describe};
@@ -42,6 +44,9 @@ pub(super) struct ValueFlags {
     /// The sheet of an .xlsx file. Default: the first visible one with data. With `LIST=` before it, it applies to that list's file.
     #[arg(long, value_name = "NAME")]
     sheet: Vec<String>,
+    /// `skip` or `read` the rows that a sheet's filter hides. By default they are an error. With `LIST=` before it, it applies to that list's file.
+    #[arg(long, value_name = "skip|read", value_parser = filter_choice)]
+    filtered_rows: Vec<String>,
 }
 
 /// What the options of a table apply to unless they name a list.
@@ -59,6 +64,7 @@ pub(super) struct TableFlags<'a> {
     pub(super) limit: Option<usize>,
     pub(super) rows_at: Option<&'a str>,
     pub(super) sheet: Option<&'a str>,
+    pub(super) filtered_rows: Option<&'a str>,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
@@ -72,6 +78,11 @@ fn count(text: &str) -> Result<String, &'static str> {
     is_count
         .then(|| text.to_owned())
         .ok_or("expected a positive integer")
+}
+
+fn filter_choice(text: &str) -> Result<String, &'static str> {
+    let choice = text.rsplit('=').next().unwrap_or_default();
+    choice.parse::<FilteredRows>().map(|_| text.to_owned())
 }
 
 /// Violations as the server would report them.
@@ -168,7 +179,7 @@ fn read_list(
     flags: &TableFlags<'_>,
     shared: &Values,
 ) -> anyhow::Result<(Values, UnfilledFields)> {
-    let bytes = super::table_file::read(file, flags.sheet)?;
+    let bytes = super::table_file::read(file, flags.sheet, flags.filtered_rows)?;
     let directory = std::path::absolute(file)?
         .with_file_name("")
         .canonicalize()?;
@@ -203,6 +214,7 @@ impl ValueFlags {
             && self.limit.is_empty()
             && self.rows_at.is_empty()
             && self.sheet.is_empty()
+            && self.filtered_rows.is_empty()
     }
 
     /// The file of `--values`.
@@ -249,6 +261,7 @@ impl ValueFlags {
                 .find_map(own)
                 .and_then(|count| count.parse().ok()),
             sheet: self.sheet.iter().rev().find_map(own),
+            filtered_rows: self.filtered_rows.iter().rev().find_map(own),
             rows_at: self.rows_at.iter().rev().find_map(own),
         }
     }
@@ -323,8 +336,9 @@ impl ValueFlags {
                     .order_by
                     .or(unused.rows_at)
                     .or(unused.sheet)
+                    .or(unused.filtered_rows)
                     .is_none(),
-            "--where, --order-by, --limit, --sheet and --rows-at need a list that is read with --set LIST=@FILE"
+            "--where, --order-by, --limit, --sheet, --filtered-rows and --rows-at need a list that is read with --set LIST=@FILE"
         );
         if let Some(name) = unused.columns.keys().next() {
             anyhow::bail!(

@@ -68,7 +68,7 @@ pub(super) enum Prologue<T, Id> {
 }
 
 impl Creation {
-    /// Authenticates a request and receives its body. Only CSV has query parameters, which the caller checks.
+    /// Authenticates a request and receives its body. Only a table has query parameters, which the caller checks.
     pub(super) async fn read(
         edge: &Edge,
         request: Request,
@@ -76,8 +76,9 @@ impl Creation {
     ) -> Result<Self, ApiError> {
         let (mut parts, body) = request.into_parts();
         let Workspace(workspace) = Workspace::from_request_parts(&mut parts, edge).await?;
-        let params = Params::from_request_parts(&mut parts, edge).await?;
+        let mut params = Params::from_request_parts(&mut parts, edge).await?;
         let body = JsonBody::read(edge, &parts, body, accepts).await?;
+        let body = body.with_sheets(edge, &workspace, &mut params).await?;
         Ok(Self {
             workspace,
             base: edge.lasting_url(&parts.headers, &parts.uri),

@@ -16,6 +16,7 @@ use super::access;
 use super::body_memory::{ReservedMemory, SMALL};
 use super::context::Edge;
 use super::error::{ApiError, Code};
+use super::shares::Share;
 use crate::composition::{Json, ParseError};
 
 /// How long a client may take to send a whole body.
@@ -102,7 +103,7 @@ pub(super) enum Accepts {
     Json,
     /// An empty body is `{}`.
     OptionalJson,
-    /// JSON or CSV, with a higher limit.
+    /// JSON, CSV or a workbook, with a higher limit.
     Rows,
     /// Any bytes, with the same limit.
     Workbook,
@@ -115,6 +116,11 @@ pub(super) struct JsonBody {
     bytes: Vec<u8>,
     /// The memory it takes, if it is large.
     memory: Option<ReservedMemory>,
+    /// That of the CSV that has replaced its workbooks.
+    sheets: Option<Share>,
+    /// The bytes that its route takes.
+    pub(super) limit: usize,
+    /// Whether it is a table: CSV, JSON Lines or a workbook.
     pub(super) is_csv: bool,
     /// The `charset` of its content type.
     pub(super) charset: Option<String>,
@@ -131,6 +137,15 @@ impl JsonBody {
 
     pub(super) fn into_bytes(self) -> Vec<u8> {
         self.bytes
+    }
+
+    /// The body with other `bytes`, for which `memory` is reserved.
+    pub(super) fn replaced(self, bytes: Vec<u8>, memory: Share) -> Self {
+        Self {
+            bytes,
+            sheets: Some(memory),
+            ..self
+        }
     }
 
     /// What `judge` makes of the body: off the async threads, in its turn among
@@ -160,9 +175,14 @@ impl JsonBody {
         workspace: &str,
         judge: impl FnOnce(Vec<u8>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        let Self { bytes, memory, .. } = self;
+        let Self {
+            bytes,
+            memory,
+            sheets,
+            ..
+        } = self;
         let read = move || {
-            let _memory = memory;
+            let _memory = (memory, sheets);
             judge(bytes)
         };
         edge.pool.run(workspace, read).await?
@@ -190,6 +210,7 @@ impl JsonBody {
                     | "text/tab-separated-values"
                     | "application/x-ndjson"
                     | "application/jsonl"
+                    | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
             );
         let is_json = essence == "application/json"
             || essence.starts_with("application/") && essence.ends_with("+json");
@@ -258,6 +279,8 @@ impl JsonBody {
         Ok(Self {
             bytes,
             memory,
+            sheets: None,
+            limit,
             charset,
             is_csv,
         })

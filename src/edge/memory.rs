@@ -30,6 +30,8 @@ pub(super) struct Memory {
     pub(super) messages: Shares,
     /// The processes that convert workbooks, by number.
     pub(super) workbooks: Shares,
+    /// The bodies in which workbooks have become CSV.
+    pub(super) sheets: Shares,
     /// The rows of batches that are being validated or copied.
     pub(super) new_rows: Shares,
     /// Project versions, and the requests that use them.
@@ -50,6 +52,7 @@ impl Memory {
         Self {
             messages: kind(),
             workbooks: Shares::new(1, WORKBOOKS),
+            sheets: kind(),
             new_rows: kind(),
             projects: kind(),
             stored_rows: kind(),

@@ -141,7 +141,8 @@ pub(crate) async fn preview(
     uri: Uri,
     body: JsonBody,
 ) -> Result<Response, ApiError> {
-    params.only(&[])?;
+    let mut params = params.only(&[])?;
+    let body = body.with_sheets(&edge, &workspace, &mut params).await?;
     let (shared, owner) = (edge.clone(), workspace.clone());
     let base = edge.lasting_url(&headers, &uri);
     let check = move |mut json: Json| {

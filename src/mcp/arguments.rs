@@ -20,7 +20,7 @@ static TOOLS: LazyLock<[Vec<Tool>; 2]> = LazyLock::new(|| {
             declare_open(&mut tool["inputSchema"]);
         }
         for tool in tools.iter_mut().filter(|_| !has_files) {
-            for name in ["rows_file", "sheet"] {
+            for name in ["rows_file", "sheet", "filtered_rows"] {
                 crate::tools::take(&mut tool["inputSchema"]["properties"], name);
             }
             if let Value::Object(properties) = &mut tool["inputSchema"]["properties"]

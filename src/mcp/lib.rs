@@ -67,7 +67,12 @@ pub trait Backend: Send + Sync + 'static {
     ///
     /// # Errors
     /// It cannot be read.
-    fn table(&self, _path: &str, _sheet: Option<&str>) -> anyhow::Result<Value> {
+    fn table(
+        &self,
+        _path: &str,
+        _sheet: Option<&str>,
+        _filtered_rows: Option<&str>,
+    ) -> anyhow::Result<Value> {
         anyhow::bail!("this server has no local files")
     }
 

@@ -152,16 +152,18 @@ pub(crate) async fn run<B: Backend>(
 /// Replaces `rows_file`, and each list's value of the form `@FILE`, with that file's table.
 fn read_tables(api: &impl Backend, arguments: &mut Value, variables: &Value) -> anyhow::Result<()> {
     let sheet = take(arguments, "sheet");
+    let filtered_rows = take(arguments, "filtered_rows");
+    let read = |path: &str| api.table(path, sheet.as_str(), filtered_rows.as_str());
     if let Some(path) = take(arguments, "rows_file").as_str() {
         ensure!(arguments["rows"].is_null(), "give either rows or rows_file");
-        let table = api.table(path, sheet.as_str())?;
+        let table = read(path)?;
         arguments["rows"] = table.get("rows").cloned().unwrap_or(table);
     }
     let values = arguments.get_mut("values").and_then(Value::as_object_mut);
     for (name, value) in values.into_iter().flatten() {
         let path = value.as_str().and_then(|text| text.strip_prefix('@'));
         if let Some(path) = path.filter(|_| variables[name]["type"] == "list") {
-            *value = api.table(path, sheet.as_str())?;
+            *value = read(path)?;
         }
     }
     Ok(())

@@ -5,12 +5,12 @@
 
 use std::io::{self, BufRead as _, Read as _, Write as _};
 use std::os::unix::process::ExitStatusExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use cluster::codec;
-use framelane_model::template::{SheetCsv, WorkbookError, workbook_to_csv};
+use framelane_model::template::{SheetCsv, SheetOptions, WorkbookError, workbook_to_csv};
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt as _;
 
@@ -23,8 +23,8 @@ const MEMORY: u64 = 256 << 20;
 const CPU_SECONDS: u64 = 15;
 /// For a child that gets no CPU.
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// Bytes of stdout: the largest sheet, and as much again for the names of the others.
-const MAX_OUTPUT: u64 = 32 << 20;
+/// Bytes of stdout: the largest sheet with its notes, and 16 MiB for the names of the others.
+const MAX_OUTPUT: u64 = 48 << 20;
 /// Bytes of stderr.
 const MAX_MESSAGES: u64 = 64 << 10;
 /// The exit code of a Rust program that panics.
@@ -34,7 +34,8 @@ type Conversion = Result<SheetCsv, WorkbookError>;
 
 #[derive(Serialize, Deserialize)]
 struct Request {
-    sheet: Option<String>,
+    options: SheetOptions,
+    directory: Option<String>,
     cpu_seconds: u64,
 }
 
@@ -45,6 +46,8 @@ pub struct Converter {
     pub program: PathBuf,
     /// The limit of a conversion's CPU time.
     pub cpu_seconds: u64,
+    /// That of a local workbook. A cell that names a file in it keeps that path instead of its link.
+    pub directory: Option<String>,
 }
 
 impl Converter {
@@ -53,24 +56,26 @@ impl Converter {
         Self {
             program: program.into(),
             cpu_seconds: CPU_SECONDS,
+            directory: None,
         }
     }
 
-    /// Converts the sheet named `sheet`, or else the first visible one with data. Dropping the future kills the process.
+    /// Converts one sheet. Dropping the future kills the process.
     ///
     /// # Errors
     /// See [`WorkbookError`].
-    pub async fn to_csv(&self, file: &[u8], sheet: Option<&str>) -> Conversion {
-        match tokio::time::timeout(TIMEOUT, self.run(file, sheet)).await {
+    pub async fn to_csv(&self, file: &[u8], options: &SheetOptions) -> Conversion {
+        match tokio::time::timeout(TIMEOUT, self.run(file, options)).await {
             Ok(Ok(conversion)) => conversion,
             Ok(Err(error)) => Err(WorkbookError::Process(error.to_string())),
             Err(_) => Err(exceeded(&format!("{} s", TIMEOUT.as_secs()))),
         }
     }
 
-    async fn run(&self, file: &[u8], sheet: Option<&str>) -> io::Result<Conversion> {
+    async fn run(&self, file: &[u8], options: &SheetOptions) -> io::Result<Conversion> {
         let mut request = serde_json::to_vec(&Request {
-            sheet: sheet.map(str::to_owned),
+            options: options.clone(),
+            directory: self.directory.clone(),
             cpu_seconds: self.cpu_seconds,
         })?;
         request.push(b'\n');
@@ -146,7 +151,9 @@ pub fn respond() -> anyhow::Result<()> {
     let conversion = match input.read_to_end(&mut file) {
         Ok(_) => {
             file.shrink_to_fit();
-            workbook_to_csv(&file, request.sheet.as_deref())
+            let directory = request.directory.as_deref().map(Path::new);
+            let is_file = |name: &str| directory.is_some_and(|path| path.join(name).is_file());
+            workbook_to_csv(&file, &request.options, &is_file)
         }
         Err(error) if error.kind() == io::ErrorKind::OutOfMemory => Err(out_of_memory()),
         Err(error) => return Err(error.into()),

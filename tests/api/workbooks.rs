@@ -1,15 +1,17 @@
-//! `POST /v1/workbooks/csv`, with the real child process.
+//! Workbooks in batches, lists and `POST /v1/workbooks/csv`, with the real child process.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use axum::http::Request;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use framelane::edge::WorkbookConverter;
 use framelane::roles::edge::ChildConverter;
 use framelane::worker::workbook::Converter;
-use framelane_model::template::{SheetCsv, WorkbookError};
+use framelane_model::template::{SheetCsv, SheetOptions, WorkbookError};
 use futures::future::{BoxFuture, join_all};
+use serde_json::{Value, json};
 
-use super::projects::assert_has;
+use super::projects::{assert_has, project};
 use super::world::{Answer, World};
 use crate::support::binary::binary;
 use crate::support::workbooks::Workbook;
@@ -27,13 +29,13 @@ impl WorkbookConverter for Conversions {
     fn to_csv<'a>(
         &'a self,
         file: &'a [u8],
-        sheet: Option<&'a str>,
+        options: &'a SheetOptions,
     ) -> BoxFuture<'a, Result<SheetCsv, WorkbookError>> {
         Box::pin(async move {
             let running = self.running.fetch_add(1, Ordering::Relaxed) + 1;
             self.peak.fetch_max(running, Ordering::Relaxed);
             let converter = ChildConverter(Converter::new(binary()));
-            let conversion = converter.to_csv(file, sheet).await;
+            let conversion = converter.to_csv(file, options).await;
             self.running.fetch_sub(1, Ordering::Relaxed);
             conversion
         })
@@ -60,6 +62,92 @@ async fn a_workbook_becomes_csv_or_an_error_that_names_the_field() {
     assert_has(&unknown, 422, r#""path":"sheet""#);
     assert_has(&unknown, 422, "People");
     assert_has(&convert("", &PEOPLE[..900]).await, 422, r#""path":"body""#);
+}
+
+/// It draws a price, and those of a list.
+fn price_template() -> Value {
+    let price = json!({"type": "text", "default": "", "max_length": 6});
+    let items = json!({"type": "list", "default": [], "fields": {"price": price}});
+    json!({"width": 320, "height": 180, "variables": {"price": price, "items": items}, "elements": [
+        {"type": "text", "text": "From {{price}} {{ items|join(' ', attribute='price') }}", "duration": 1}]})
+}
+
+#[tokio::test]
+async fn a_batch_takes_a_workbook_as_its_body_or_in_json() {
+    let world = World::new();
+    let id = project(&world, &price_template())
+        .await
+        .replace("/v1/projects/", "");
+    let file = Workbook::of_prices().bytes();
+    let post = async |options: &str| {
+        let query = format!("project_id={id}&dry_run=true&include_rows=true{options}");
+        let request = Request::post(format!("/v1/batches?{query}")).header(
+            "content-type",
+            "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+        );
+        world.send(request.body(file.clone().into()).unwrap()).await
+    };
+    assert_has(&post("").await, 422, r#""path":"filtered_rows""#);
+    assert_has(&post("&sheet=B").await, 422, r#""path":"sheet""#);
+    assert_has(&post("&filtered_rows=all").await, 400, "skip, read");
+    assert_eq!(post("&filtered_rows=read").await.json()["row_count"], 2);
+    let expected = json!([{"row": 1, "values": {"price": "$19.99"}}]);
+    assert_eq!(
+        post("&sheet=A&filtered_rows=skip").await.json()["rows"],
+        expected
+    );
+    let rows = json!({"workbook": BASE64_STANDARD.encode(&file), "filtered_rows": "skip"});
+    let body = json!({"project_id": id, "rows": rows, "dry_run": true, "include_rows": true});
+    assert_eq!(
+        world.post("/v1/batches", &body).await.json()["rows"],
+        expected
+    );
+}
+
+#[tokio::test]
+async fn a_list_takes_a_workbook_in_base64() {
+    let world = World::new();
+    let project = project(&world, &price_template()).await;
+    let workbook = BASE64_STANDARD.encode(Workbook::of_prices().bytes());
+    // Only the text of the first price, and not its value, is short enough.
+    for (items, status, text) in [
+        (
+            json!({"workbook": workbook, "filtered_rows": "skip"}),
+            202,
+            "render_",
+        ),
+        (
+            json!({"workbook": workbook, "filtered_rows": "read", "where": "price < 20"}),
+            202,
+            "render_",
+        ),
+        (
+            json!({"workbook": workbook, "filtered_rows": "read"}),
+            422,
+            "9 characters exceed",
+        ),
+        (
+            json!({"workbook": workbook}),
+            422,
+            "values.items.filtered_rows",
+        ),
+        (
+            json!({"workbook": workbook, "csv": "price"}),
+            422,
+            "values.items.csv",
+        ),
+        (json!({"workbook": "prices.xlsx"}), 422, "in Base64"),
+        (json!({"workbook": "AAAA"}), 422, "values.items.workbook"),
+    ] {
+        let values = json!({"items": items});
+        let mut request = price_template();
+        request["values"] = values.clone();
+        assert_has(&world.post("/v1/renders", &request).await, status, text);
+        let of_project = world
+            .post(&format!("{project}/renders"), &json!({"values": values}))
+            .await;
+        assert_has(&of_project, status, text);
+    }
 }
 
 #[tokio::test]
@@ -95,7 +183,10 @@ async fn sheets_that_name_one_large_part_are_stopped_at_the_time_limit() {
         cpu_seconds: 1,
         ..Converter::new(binary())
     };
-    let error = converter.to_csv(&workbook.bytes(), None).await.unwrap_err();
+    let error = converter
+        .to_csv(&workbook.bytes(), &SheetOptions::default())
+        .await
+        .unwrap_err();
     assert!(matches!(error, WorkbookError::TooLarge(_)), "{error}");
     assert!(error.to_string().contains("1 s of CPU time"), "{error}");
 }
@@ -129,7 +220,9 @@ async fn a_workspace_has_one_conversion_at_a_time_and_a_server_two() {
 #[tokio::test]
 async fn a_converter_that_does_not_work_is_no_fault_of_the_file() {
     for program in ["/nonexistent", "/bin/false", "/bin/true"] {
-        let error = Converter::new(program).to_csv(PEOPLE, None).await;
+        let error = Converter::new(program)
+            .to_csv(PEOPLE, &SheetOptions::default())
+            .await;
         assert!(matches!(error, Err(WorkbookError::Process(_))), "{error:?}");
     }
 }

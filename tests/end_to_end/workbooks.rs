@@ -60,3 +60,27 @@ async fn the_command_line_converts_within_the_limits() -> Result<()> {
     assert!(stderr.contains("rows.xlsx"), "{stderr}");
     Ok(())
 }
+
+#[tokio::test]
+async fn the_command_line_draws_what_a_sheet_shows() -> Result<()> {
+    let turn = shared_turn().await?;
+    // The value has one character more.
+    let template = json!({"width": 320, "height": 180, "variables": {"price": {"type": "text", "max_length": 6}},
+        "elements": [{"type": "text", "text": "{{price}}", "duration": 1}]});
+    std::fs::write(turn.bench.file("template.json"), template.to_string())?;
+    std::fs::write(turn.bench.file("rows.xlsx"), Workbook::of_prices().bytes())?;
+    for (options, message) in [
+        ("", "--filtered-rows"),
+        ("--filtered-rows=skip", "1 rows are valid"),
+    ] {
+        let output = Command::from(cli())
+            .args(["batch", "template.json", "rows.xlsx", "--dry-run"])
+            .args(options.split_whitespace())
+            .current_dir(turn.bench.scratch())
+            .output()
+            .await?;
+        let printed = String::from_utf8([output.stdout, output.stderr].concat())?;
+        assert!(printed.contains(message), "{printed}");
+    }
+    Ok(())
+}

@@ -1,4 +1,4 @@
-//! Excel workbooks that no spreadsheet program writes: small files that are expensive to read.
+//! Excel workbooks that no spreadsheet program writes: small files, most of which are expensive to read.
 
 use std::io::{Cursor, Write as _};
 
@@ -18,6 +18,8 @@ pub struct Workbook {
     pub target: String,
     /// The XML of that part's rows.
     pub rows: String,
+    /// The XML after them.
+    pub after_rows: &'static str,
     /// The number of cell styles.
     pub styles: usize,
     /// The number format that they share.
@@ -32,6 +34,7 @@ impl Default for Workbook {
             sheets: 1,
             target: "sheet.xml".to_owned(),
             rows: "<row><c><v>1</v></c></row>".to_owned(),
+            after_rows: "",
             styles: 1,
             format: "0".to_owned(),
         }
@@ -44,6 +47,18 @@ impl Workbook {
         Self {
             sheets: 5_000,
             target: "a".repeat(100_000),
+            ..Self::default()
+        }
+    }
+
+    /// A column `price` that shows $19.99 for 19.992, and $1,250.00 in a row that a filter hides.
+    pub fn of_prices() -> Self {
+        let header = r#"<row><c t="inlineStr"><is><t>price</t></is></c></row>"#;
+        let prices = r#"<row><c><v>19.992</v></c></row><row hidden="1"><c><v>1250</v></c></row>"#;
+        Self {
+            rows: [header, prices].concat(),
+            after_rows: r#"<autoFilter ref="A1:A3"><filterColumn><top10/></filterColumn></autoFilter>"#,
+            format: "\\$#,##0.00".to_owned(),
             ..Self::default()
         }
     }
@@ -80,8 +95,8 @@ impl Workbook {
             (
                 "xl/sheet.xml",
                 format!(
-                    "<worksheet><sheetData>{}</sheetData></worksheet>",
-                    self.rows
+                    "<worksheet><sheetData>{}</sheetData>{}</worksheet>",
+                    self.rows, self.after_rows
                 ),
             ),
         ];

@@ -323,7 +323,7 @@ fn read_rows(
     shared: &Values,
 ) -> anyhow::Result<Reading<Vec<Row>>> {
     let flags = call.values.table(template, None, MainTable::BatchRows);
-    let bytes = crate::cli::table_file::read(&call.rows, flags.sheet)?;
+    let bytes = crate::cli::table_file::read(&call.rows, flags.sheet, flags.filtered_rows)?;
     let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
     options.condition = flags.condition;
     options.order_by = flags.order_by.map(str::to_owned);

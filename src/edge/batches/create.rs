@@ -1,4 +1,4 @@
-//! Creates a batch from JSON or CSV.
+//! Creates a batch from JSON, CSV or a workbook.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -275,7 +275,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
 
 /// Create a batch.
 ///
-/// Every row is validated before any is queued. The body is JSON, or CSV with the other fields in the query.
+/// Every row is validated before any is queued. The body is JSON, or CSV or an .xlsx workbook with the other fields in the query.
 #[utoipa::path(post, path = "/v1/batches", tag = "batches", operation_id = "create_batch",
     params(
         ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
@@ -283,6 +283,8 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("project_id" = Option<String>, Query, description = "With CSV: the project to render"),
         ("version" = Option<u32>, Query, description = "With CSV: its version"),
         ("charset" = Option<String>, Query, description = "With CSV: its encoding; detected by default"),
+        ("sheet" = Option<String>, Query, description = "With a workbook: the sheet's name; default: the first visible one with data"),
+        ("filtered_rows" = Option<String>, Query, description = "With a workbook: `skip` or `read` the rows that a filter hides; by default they are an error"),
         ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
         ("column" = Option<Vec<String>>, Query, description = "With CSV: an entry of `columns`, as `NAME=COLUMN`; repeatable"),
         ("where" = Option<String>, Query, description = "With CSV: `where`"),
@@ -298,7 +300,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
         ("include_rows" = Option<bool>, Query, description = "With CSV: `include_rows`"),
     ),
-    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv`"),
+    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv` or `application/vnd.openxmlformats-officedocument.spreadsheetml.sheet`"),
     responses(
         (status = 202, body = BatchBody, description = "A new batch"),
         (status = 200, body = ResultBody, description = "An idempotent replay, or the result of a dry run"),

@@ -111,7 +111,9 @@ fn quoted_assets(expression: &str) -> impl Iterator<Item = AssetId> {
 fn assets_in_table(csv: &str) -> impl Iterator<Item = AssetId> {
     let is_separator =
         |character: char| character.is_whitespace() || ",;|\"'()".contains(character);
-    csv.split(is_separator).filter_map(asset_of)
+    csv.split(is_separator)
+        .flat_map(crate::template::values_and_links)
+        .filter_map(asset_of)
 }
 
 /// The uploads and imports that a stored project version names; `None` if `content` is not one.

@@ -11,7 +11,7 @@ use super::row_slips::drops_quotes;
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
 /// The columns of a sheet in Excel.
-const SPREADSHEET_COLUMNS: usize = 16_384;
+pub(super) const SPREADSHEET_COLUMNS: usize = 16_384;
 /// The levels of a stacked header.
 const MAX_LEVELS: usize = 3;
 
@@ -55,6 +55,12 @@ pub(super) fn find_header<'a>(
     let main = next_header(text, delimiter, &header, is_known, &[])
         .filter(|(rows, next)| *rows == 1 && matches(&next.cells) >= matches(&header.cells));
     Some((text, delimiter, main.map_or(header, |(_, next)| next)))
+}
+
+/// Whether a cell repeats a header's. Files that were joined keep their byte order marks.
+pub(super) fn is_same_name(name: &str, cell: &str) -> bool {
+    let [name, cell] = [name, cell].map(|text| text.trim_matches([' ', '\u{feff}', '"']));
+    name.eq_ignore_ascii_case(cell)
 }
 
 /// A column's name in a spreadsheet: `A` for 0, and `AA` for 26.
@@ -105,9 +111,14 @@ pub(super) fn next_header(
     let has_word_for_number = numeric
         .iter()
         .any(|column| next.cells.get(*column).is_some_and(is_word));
+    let is_repeated = own.len() == other.len()
+        && own
+            .iter()
+            .zip(&other)
+            .all(|(name, cell)| is_same_name(name, cell));
     let is_header = rows > 0
         && other.len() > 1
-        && other != own
+        && !is_repeated
         && (other.iter().any(|cell| is_known(cell))
             || other.len() > own.len() + 1
             || has_word_for_number)

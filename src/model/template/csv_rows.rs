@@ -2,6 +2,7 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use csv::StringRecord;
 
@@ -21,9 +22,11 @@ use super::numbers::{CellWarnings, NumberReader};
 use super::reading::{Reading, TableReader};
 use super::row_slips::Sheet;
 use super::series::{repeated_in_sheet, skip_footer};
+use super::summary_rows::SummaryRows;
 use super::table::{check_count, check_width, needs_apostrophe, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
+use super::workbook::{Annotations, Presenter, is_annotated, keep_presented};
 use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values, is_workbook};
 use crate::charset::TextFile;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
@@ -109,6 +112,10 @@ impl TableReader<'_> {
             layout,
             options,
         } = self;
+        let unreadable = |message: &str| vec![violation("rows", ViolationCode::Type, message)];
+        let (values, annotations) = Annotations::split(text).map_err(unreadable)?.unzip();
+        let annotations = annotations.unwrap_or_default();
+        let text = values.as_deref().unwrap_or(text);
         let variables = &layout.variables(template);
         let field_names = layout.field_names(variables);
         let sources = options.spellings();
@@ -133,6 +140,7 @@ impl TableReader<'_> {
             RowScope::new(&columns, None)
         };
         let mut formulas = self.formulas(scope, delimiter);
+        formulas.stored = Arc::clone(&annotations.stored_numbers);
         let mapped = Mapped::new(options, &columns, variables, &field_names, &mut formulas)
             .map_err(|error| vec![error])?;
         let (mut item_columns, targets) = if matches!(layout, Layout::Rows) {
@@ -159,11 +167,20 @@ impl TableReader<'_> {
         let numeric = Vec::from_iter(numeric.map(|(index, _)| *index));
         let other_table =
             next_header(text, delimiter, &header, &is_known, &numeric).map(|(_, next)| next.number);
-        let input = || {
+        let table = || {
             let below =
                 records(text, delimiter, named).skip_while(|record| record.number <= header.number);
             below
                 .take_while(|record| Some(record.number) != other_table)
+                .filter(|record| !annotations.is_skipped(record.number))
+        };
+        // Each row may have a header and a total of its own.
+        let summaries = SummaryRows::find(&header, named, || {
+            table().take(3 * (self.max_input_rows() + 1))
+        });
+        let input = || {
+            table()
+                .filter(|record| !summaries.contains(record.number))
                 .take(self.max_input_rows() + 1)
                 .map(|mut record: Record| {
                     if is_manifest {
@@ -179,6 +196,20 @@ impl TableReader<'_> {
             .into_iter()
             .map(|(index, target)| (mapped.column(index), target));
         let mut targets = Column::all(delimiter, targets);
+        for column in &mut targets {
+            column.marks.stored = Arc::clone(&annotations.stored_numbers);
+        }
+        let mut presenter = Presenter::new(&annotations, self, &targets, &mapped, &formulas.scope);
+        if let Some(presenter) = &presenter {
+            let mut read = formulas.scope.read.clone();
+            if let Layout::Groups(group_by) = layout {
+                read.insert(key_column(&columns, group_by)?);
+            }
+            let rows = header.number..other_table.unwrap_or(usize::MAX);
+            if let Some(message) = presenter.uncalculated(&targets, &read, rows) {
+                return Err(unreadable(&message));
+            }
+        }
         if !formulas.is_empty() {
             // The rows that `where` excludes show the file's notation too.
             for record in input() {
@@ -199,6 +230,7 @@ impl TableReader<'_> {
             targets: &targets,
             formulas: &mut formulas,
             fuel,
+            presenter: presenter.as_mut(),
         };
         let mut selection = selector.select(input(), layout.max_records())?;
         let mut below = selection.records;
@@ -215,6 +247,7 @@ impl TableReader<'_> {
                 .chain(formulas.marks()),
         );
         let mut warnings = self.formula_warnings(&formulas);
+        warnings.extend(summaries.warnings());
         warnings.extend(other_table.map(|number| {
             let message = format!(
                 "file row {number} starts another table, which is not read; to read it instead, map its columns, or delete the first"
@@ -273,9 +306,17 @@ impl TableReader<'_> {
             }
             let cells = Vec::from_iter(cells.iter().map(str::to_owned));
             let mut found = Vec::from_iter(selection.faults.remove(&number));
-            let pairs = targets
-                .iter()
-                .map(|column| (column, cells.get(column.index).map_or("", String::as_str)));
+            let presented = presenter
+                .as_mut()
+                .map(|presenter| presenter.cells(number, &targets, &cells));
+            let presented = presented.unwrap_or_default();
+            let pairs = targets.iter().enumerate().map(|(position, column)| {
+                let own = presented.get(position).and_then(Option::as_ref);
+                (
+                    column,
+                    own.or(cells.get(column.index)).map_or("", String::as_str),
+                )
+            });
             let values = {
                 let locale_mark = LazyCell::new(|| {
                     // The row may choose its locale.
@@ -299,6 +340,7 @@ impl TableReader<'_> {
             }
             if let Some((_, cells)) = &mut row.csv {
                 cells.truncate(columns.len());
+                keep_presented(cells, &targets, presented);
             }
             if let Some(group) = &mut group
                 && is_valid
@@ -399,8 +441,9 @@ pub(super) fn decode(
     charset: Option<&str>,
 ) -> Result<(String, Vec<Warning>), String> {
     if is_workbook(bytes) {
-        return Err("the file is a workbook, not CSV text: convert it with POST /v1/workbooks/csv, or export it as CSV".to_owned());
+        return Err("the file is a workbook, not CSV text: give it as `workbook`, in Base64, or export it as CSV".to_owned());
     }
+    let charset = charset.filter(|_| !is_annotated(bytes));
     let declared = charset.map(|label| {
         encoding_rs::Encoding::for_label(label.as_bytes())
             .ok_or_else(|| format!("unknown charset {label:?}"))

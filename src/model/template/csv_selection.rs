@@ -13,6 +13,7 @@ use super::formulas::{Formulas, Fuel, Verdict};
 use super::notation;
 use super::table::check_width;
 use super::variables::Kind;
+use super::workbook::Presenter;
 use crate::composition::{Violation, ViolationCode};
 
 /// Records are identified by the row number that a spreadsheet shows.
@@ -29,7 +30,7 @@ pub(super) struct Selection {
     pub(super) excluded: usize,
 }
 
-pub(super) struct Selector<'a> {
+pub(super) struct Selector<'a, 'p> {
     pub(super) header: &'a Record,
     /// The columns up to the last that has a name.
     pub(super) named: usize,
@@ -37,9 +38,10 @@ pub(super) struct Selector<'a> {
     pub(super) targets: &'a [Column<'a>],
     pub(super) formulas: &'a mut Formulas,
     pub(super) fuel: &'a mut Fuel,
+    pub(super) presenter: Option<&'a mut Presenter<'p>>,
 }
 
-impl Selector<'_> {
+impl Selector<'_, '_> {
     /// Stops after the first selected record beyond `limit`, unless the options order or limit them.
     pub(super) fn select(
         mut self,
@@ -111,6 +113,9 @@ impl Selector<'_> {
         } else if self.formulas.is_empty() {
             return Ok(Verdict::Selected(Vec::new()));
         } else {
+            if let Some(presenter) = &mut self.presenter {
+                self.formulas.presented = presenter.operands(number, cells);
+            }
             return self.formulas.run(
                 InputRow::Csv(cells),
                 || format!("file row {number}"),

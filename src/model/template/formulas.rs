@@ -86,6 +86,10 @@ pub(super) struct Formulas {
     placeholders: usize,
     bytes: usize,
     delimiter: u8,
+    /// As [`Marks::stored`].
+    pub(super) stored: Arc<BTreeSet<String>>,
+    /// For the next row of a workbook: the computed columns that take its texts or links, each with those cells.
+    pub(super) presented: BTreeMap<usize, csv::StringRecord>,
     calendar: Arc<Calendar>,
     notation: Arc<Notation>,
     /// For the results of all rows.
@@ -108,6 +112,8 @@ impl Formulas {
             placeholders: 0,
             bytes: 0,
             delimiter,
+            stored: Arc::default(),
+            presented: BTreeMap::new(),
             calendar: Arc::new(reader.calendar()),
             notation: Arc::new(Notation {
                 columns: BTreeMap::new(),
@@ -149,7 +155,7 @@ impl Formulas {
         let mut kept = match &self.order {
             Some((_, direction)) => {
                 let keys = Vec::from_iter(keys.into_iter().flatten());
-                let marks = Marks::new(self.delimiter);
+                let marks = self.new_marks();
                 let order = sorted_rows(
                     &keys,
                     *direction,
@@ -249,9 +255,15 @@ impl Formulas {
             .scope
             .read_as_numbers
             .iter()
-            .map(|&column| (column, Marks::new(self.delimiter)));
+            .map(|&column| (column, self.new_marks()));
         Arc::make_mut(&mut self.notation).columns = marks.collect();
         Ok(Piece::Placeholder(source.to_owned(), Box::new(expression)))
+    }
+
+    fn new_marks(&self) -> Marks {
+        let mut marks = Marks::new(self.delimiter);
+        marks.stored = Arc::clone(&self.stored);
+        marks
     }
 
     /// The marks of the columns that are read as numbers.
@@ -289,6 +301,16 @@ impl Formulas {
         let mut results = Vec::new();
         for (index, formula) in condition.chain(order).chain(columns) {
             let mut lints = Vec::new();
+            let presented = index.and_then(|index| self.presented.get(&index));
+            let own = presented.map(|cells| {
+                let notation = Arc::clone(&self.notation);
+                Arc::new(RowValues::new(InputRow::Csv(cells), &self.scope, notation))
+            });
+            let context = own.clone().map_or_else(
+                || context.clone(),
+                |own| Context::of_row(own, Arc::clone(&self.calendar)),
+            );
+            let values = own.as_ref().unwrap_or(&values);
             let result = formula.evaluate(&context, &mut fuel.used, &mut self.budget, &mut lints);
             check_limits(&formula.path, *fuel, self.budget)?;
             lints.extend(

@@ -1,6 +1,7 @@
 //! The decimal mark of a column's numbers, as far as the file shows it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde_json::Value;
 
@@ -17,6 +18,8 @@ pub(super) struct Marks {
     pub(super) own: BTreeSet<Mark>,
     /// Those of all number columns.
     pub(super) file: BTreeSet<Mark>,
+    /// The cells that a workbook stores as numbers, which have a decimal point.
+    pub(super) stored: Arc<BTreeSet<String>>,
 }
 
 impl Marks {
@@ -25,6 +28,7 @@ impl Marks {
             delimiter,
             own: BTreeSet::new(),
             file: BTreeSet::new(),
+            stored: Arc::default(),
         }
     }
 
@@ -45,8 +49,16 @@ impl Marks {
         }
     }
 
+    /// Whether only the delimiter or the locale can tell the decimal mark of a number.
+    pub(super) fn is_guessed(&self, cell: &str) -> bool {
+        self.file.is_empty() && notation::is_ambiguous(cell) && !self.stored.contains(cell)
+    }
+
     /// The decimal mark of a number in the column. `None`: it is ambiguous.
     pub(super) fn of(&self, cell: &str) -> Option<Mark> {
+        if self.stored.contains(cell) {
+            return Some(Mark::Point);
+        }
         if !notation::is_ambiguous(cell) {
             return notation::proven_mark(cell).or(Some(Mark::Point));
         }

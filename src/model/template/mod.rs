@@ -62,6 +62,7 @@ mod series;
 mod shape_tests;
 mod shared_values;
 mod slips;
+mod summary_rows;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -93,7 +94,10 @@ pub use table::ParsedRows;
 pub use table::{Row, Table, manifest_line};
 pub use triage::{Refusal, Triage};
 pub use unused::row_index;
-pub use workbook::{SheetCsv, WorkbookError, is_workbook, workbook_to_csv};
+pub use workbook::{
+    FilteredRows, SheetCsv, SheetOptions, WorkbookError, is_workbook, values_and_links,
+    workbook_to_csv,
+};
 
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;

@@ -86,7 +86,7 @@ impl NumberReader<'_> {
         Some(self.text(name).unwrap_or_default().trim())
     }
 
-    fn locale(&self) -> Option<Locale> {
+    pub(super) fn locale(&self) -> Option<Locale> {
         match self.setting("locale")? {
             "" => Some(format::DEFAULT_LOCALE),
             tag => parse_locale(tag),
@@ -310,7 +310,7 @@ impl<'a> CellWarnings<'a> {
             };
             let of_unit = units::of(cell)
                 .and_then(|unit| reader.unit_lint(unit, &column.target.path(), field));
-            let of_mark = if column.marks.file.is_empty() && notation::is_ambiguous(cell) {
+            let of_mark = if column.marks.is_guessed(cell) {
                 match (column.marks.of(cell.trim()), reader.locale_mark()) {
                     (None, Some(mark)) => Some(Lint::ByLocale(mark)),
                     (Some(Mark::Point), Some(Mark::Comma)) => Some(Lint::AgainstLocale),

@@ -7,6 +7,7 @@ use csv::StringRecord;
 use super::cells::{Column, is_rejected_error};
 use super::notation::{self, Mark};
 use super::slips::{PADDED, unindexed};
+use super::summary_rows::is_total;
 use super::variables::Kind;
 use super::{MAX_VIOLATIONS, Template};
 use crate::composition::{Warning, WarningCode};
@@ -18,16 +19,6 @@ const FORMULA_ERRORS: &str = "Н/Д ЗНАЧ ССЫЛКА ДЕЛ/0 ИМЯ ЧИС
 /// Those that count only with their `!`, because the words are common hashtags.
 const EXCLAIMED_ERRORS: &str = "#UNKNOWN! #FIELD! #BLOCKED! #CONNECT! #BUSY! #PYTHON! #EXTERNAL! #TIMEOUT! #UNBEKANNT! #FELD! #KALK!";
 pub(super) const FORMULA_ERROR: &str = "the cell looks like the error of a spreadsheet formula";
-const TOTALS: [&str; 8] = [
-    "total",
-    "totals",
-    "grand total",
-    "sum",
-    "summe",
-    "gesamt",
-    "totale",
-    "итого",
-];
 /// Rows that are named for one finding in one column.
 const MAX_ROWS: usize = 10;
 
@@ -75,12 +66,6 @@ pub(super) fn is_note(cells: &StringRecord, width: usize) -> bool {
         .all(|cell| cell.trim().is_empty())
 }
 
-pub(super) fn is_total(cells: &StringRecord) -> bool {
-    cells
-        .get(0)
-        .is_some_and(|cell| TOTALS.contains(&&*cell.trim_matches([' ', ':']).to_lowercase()))
-}
-
 /// The rows below a header, each with its number.
 pub(super) struct Sheet<'a> {
     pub(super) header: &'a [String],
@@ -106,13 +91,6 @@ impl Sheet<'_> {
                 (
                     self.unquoted.binary_search(number).is_ok(),
                     "the quotes at the start of a cell were dropped; to keep them, quote the cell and double them",
-                ),
-                (
-                    cells
-                        .iter()
-                        .take(self.header.len())
-                        .eq(self.header.iter().map(String::as_str)),
-                    "it repeats the header, and is rendered too",
                 ),
                 (
                     index >= footer,
@@ -148,7 +126,8 @@ impl Sheet<'_> {
                     Kind::Number { .. }
                         if has_decimal_commas
                             && cell.contains('.')
-                            && notation::is_ambiguous(cell) =>
+                            && notation::is_ambiguous(cell)
+                            && !column.marks.stored.contains(cell) =>
                     {
                         match column.marks.of(cell) {
                             Some(Mark::Comma) => {

@@ -10,7 +10,8 @@ use super::cells::{Column, values_of};
 use super::expression::{Calendar, ORDER_REMEDY};
 use super::item_columns::{ItemColumns, MAX_OTHER_KEYS};
 use super::notation::{self, Mark};
-use super::row_slips::{Sheet, is_note, is_total};
+use super::row_slips::{Sheet, is_note};
+use super::summary_rows::is_total;
 use super::variables::{Kind, Variables};
 use crate::composition::{Warning, WarningCode};
 

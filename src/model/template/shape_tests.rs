@@ -285,7 +285,7 @@ fn a_list_takes_a_table_by_column() {
 fn a_feed_or_a_workbook_in_place_of_csv_is_named() {
     for (rows, expected) in [
         ("<?xml version=\"1.0\"?><rss>", "convert a feed"),
-        ("PK\u{3}\u{4}", "/v1/workbooks/csv"),
+        ("PK\u{3}\u{4}", "is a workbook"),
     ] {
         let message = &read(rows, &json!({})).unwrap_err()[0].message;
         assert!(message.contains(expected), "{message}");

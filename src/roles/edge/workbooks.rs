@@ -1,6 +1,6 @@
 //! Gives the edge the child process that converts workbooks.
 
-use framelane_model::template::{SheetCsv, WorkbookError};
+use framelane_model::template::{SheetCsv, SheetOptions, WorkbookError};
 use futures::future::BoxFuture;
 
 use crate::edge::WorkbookConverter;
@@ -14,8 +14,8 @@ impl WorkbookConverter for ChildConverter {
     fn to_csv<'a>(
         &'a self,
         file: &'a [u8],
-        sheet: Option<&'a str>,
+        options: &'a SheetOptions,
     ) -> BoxFuture<'a, Result<SheetCsv, WorkbookError>> {
-        Box::pin(self.0.to_csv(file, sheet))
+        Box::pin(self.0.to_csv(file, options))
     }
 }

@@ -16,6 +16,7 @@ import { groupBy } from "../widgets/warnings";
 import { filledBy, readSheet } from "./sheet";
 
 const SAMPLE_PATH = /^media\/[\w-]+\.\w+$/;
+const WEB_URL = /https?:\/\//i;
 /** Each path that is not among the examples costs a request. */
 const MAX_UNKNOWN = 10;
 /** Proxies commonly limit a URL to 8 kB. Longer values are sent as the template's own. */
@@ -83,11 +84,18 @@ export function isCsv(file: File): boolean {
   return /\.([ct]sv|xlsx)$/i.test(file.name);
 }
 
-/** The file itself, or the first sheet of a workbook. */
-async function converted(file: File): Promise<File> {
+/** The file itself, or the first sheet of a workbook with what its cells show. Unlike a workbook, that can be edited. */
+async function converted(file: File, options = ""): Promise<File> {
   if (!/\.xlsx$/i.test(file.name)) return file;
-  const response = await send("POST", "v1/workbooks/csv", file, { accept: "text/csv" });
-  return new File([await response.blob()], file.name.replace(/xlsx$/i, "csv"));
+  try {
+    const response = await send("POST", `v1/workbooks/csv?annotated=true${options}`, file, { accept: "text/csv" });
+    return new File([await response.blob()], file.name.replace(/xlsx$/i, "csv"));
+  } catch (error) {
+    if (options || asApiError(error).details[0]?.path !== "filtered_rows") throw error;
+    if (confirm(`A filter hides rows of ${file.name}. Leave them out?`)) return converted(file, "&filtered_rows=skip");
+    if (confirm("Read the hidden rows too?")) return converted(file, "&filtered_rows=read");
+    throw new Error(`${file.name} was not read, because a filter hides some of its rows.`, { cause: error });
+  }
 }
 
 const uploads = new WeakMap<File, Promise<string>>();
@@ -138,10 +146,12 @@ export async function withMedia(
       : [],
   );
   const sheet = renamed.length ? await readSheet(original.withInserted(renamed), template.variables ?? {}) : original;
+  const find = finderOf(files);
   const cells = sheet.rows
     .flatMap((row) => row.filter((_, column) => sheet.types[column] === "url"))
-    .filter(({ text }) => text && !/https?:\/\//i.test(text));
-  const find = finderOf(files);
+    .filter(({ text }) => !WEB_URL.test(text))
+    .map((cell) => (cell.link && !find(splitPath(cell.text).name) ? { ...cell, text: cell.link } : cell))
+    .filter(({ text }) => text && !WEB_URL.test(text));
   const urls = new Map<string, string>();
   const folders = new Map<File, string[]>();
   const samples: string[] = [];
@@ -204,6 +214,7 @@ export async function itemsOf(
   rows: Rows,
   name: string,
   list: Variable,
+  locale?: string,
 ): Promise<{ items: unknown; warnings: Problem[] }> {
   const variables = { [name]: list };
   const sheet = await readSheet(rows.file, variables);
@@ -214,7 +225,7 @@ export async function itemsOf(
   const text = GROUP_COLUMN + sheet.delimiter;
   const file = sheet.withInserted([sheet.header, ...sheet.rows].map(([first]) => ({ at: first?.start ?? 0, text })));
   const checked = await postBatch<BatchDryRun>(
-    { template: { variables, duration: 1 }, shared: {}, rows: { ...rows, file } },
+    { template: { variables, locale, duration: 1 }, shared: {}, rows: { ...rows, file } },
     `&group_by=${GROUP_COLUMN}&dry_run=true&include_rows=true`,
   );
   const problems = checked.violations

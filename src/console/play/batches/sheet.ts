@@ -4,8 +4,16 @@ import type { Variable } from "../document/composition";
 /** Rows that may precede the header. */
 const MAX_TITLE_ROWS = 100;
 
+/** It ends each note that precedes a value in a workbook's annotated CSV. A note starts with its kind. */
+const NOTE_END = "\ufdd4";
+
 export interface Cell {
   text: string;
+  /** The target of a workbook's link. */
+  link?: string;
+  /** Whether a workbook's filter hides its row, which is not read. */
+  isSkipped: boolean;
+  isBlank: boolean;
   start: number;
   /** The offset of its closing quote or delimiter. */
   end: number;
@@ -41,14 +49,19 @@ function recordsOf(text: string, delimiter: string, limit = Infinity): Cell[][] 
     const [whole, quoted, plain = "", terminator = ""] = match;
     const closingQuotes = quoted !== undefined && !plain ? 1 : 0;
     const end = match.index + whole.length - terminator.length - closingQuotes;
+    const notes = ((quoted ?? "").replaceAll('""', '"') + plain).split(NOTE_END);
+    const value = notes.pop()?.trim() ?? "";
     cells.push({
-      text: ((quoted ?? "").replaceAll('""', '"') + plain).trim(),
+      text: value,
+      link: notes.find((note) => note.startsWith("l"))?.slice(1),
+      isSkipped: notes.includes("x"),
+      isBlank: !value && !notes.length,
       start: match.index,
       end,
       isQuoted: closingQuotes > 0,
     });
     if (terminator === delimiter) continue;
-    if (cells.some(({ text }) => text)) records.push(cells);
+    if (cells.some(({ isBlank }) => !isBlank)) records.push(cells);
     if (records.length >= limit) break;
     cells = [];
   }
@@ -96,8 +109,13 @@ export async function readSheet(file: File, variables: Record<string, Variable>)
   const { text, isUnicode } = decode(bytes);
   const known = typesByHeader(variables);
   const declared = /^"?sep=([^\\\]])/i.exec(text)?.[1];
+  // A `sep=` line is no row.
+  const read = (delimiter: string, limit?: number): Cell[][] =>
+    recordsOf(text, delimiter, limit)
+      .slice(declared ? 1 : 0)
+      .filter(([first]) => !first?.isSkipped);
   const candidates = [...(declared ?? ",;\t")].flatMap((delimiter) =>
-    recordsOf(text, delimiter, MAX_TITLE_ROWS).map((header, index) => {
+    read(delimiter, MAX_TITLE_ROWS).map((header, index) => {
       const types = header.map((cell) => known.get(canonical(cell.text)));
       return { delimiter, header, types, index, matches: types.filter(Boolean).length };
     }),
@@ -112,7 +130,7 @@ export async function readSheet(file: File, variables: Record<string, Variable>)
     delimiter,
     header,
     types,
-    rows: recordsOf(text, delimiter).slice(index + 1),
+    rows: read(delimiter).slice(index + 1),
     withInserted(insertions) {
       if (!insertions.length) return file;
       // The bytes of a code page stay as they are, and the server detects it.

@@ -6,8 +6,9 @@ import { Alert } from "../../shared/components";
 import { useAction } from "../../shared/hooks";
 import { Matches } from "../batches/matches";
 import { type Rows, isCsv, itemsOf, withMedia } from "../batches/rows";
-import type { Variable } from "../document/composition";
+import { type Variable, asText, parse } from "../document/composition";
 import { wordsOf } from "../document/labels";
+import * as store from "../state/store";
 import { browse } from "../widgets/media";
 import { Warnings } from "../widgets/warnings";
 
@@ -18,6 +19,15 @@ function declared(variable: Variable): Variable & { order?: string } {
   if (!variable?.fields) return variable;
   const fields = Object.entries(variable.fields).map(([name, field]) => [name, declared(field)] as const);
   return { ...variable, fields: Object.fromEntries(fields) };
+}
+
+/** The template's, unless an expression computes it. */
+function locale(): string | undefined {
+  const template = parse(store.text.value);
+  const written = asText(template.locale);
+  const name = /^{{\s*(\w+)\s*}}$/.exec(written)?.[1];
+  const tag = name ? asText(store.values.value?.[name] ?? template.variables?.[name]?.default) : written;
+  return tag && !tag.includes("{{") ? tag : undefined;
 }
 
 interface TableImportProps {
@@ -39,7 +49,7 @@ export function TableImport({ name, variable, onChange }: TableImportProps): JSX
     const rows = await withMedia(csv, media, { variables: { [name]: variable } }, setCurrent);
     setResult({ rows });
     if (rows.missing.length) return;
-    const { items, warnings } = await itemsOf(rows, name, declared(variable));
+    const { items, warnings } = await itemsOf(rows, name, declared(variable), locale());
     setResult({ rows, warnings });
     onChange(items);
   }

@@ -93,7 +93,7 @@ impl RowValues {
         let number = marks
             .read(text, &|| *locale_mark)
             .map_err(|problem| unreadable(text, problem))?;
-        if marks.file.is_empty() && notation::is_ambiguous(text) && marks.of(text) != *locale_mark {
+        if marks.is_guessed(text) && marks.of(text) != *locale_mark {
             self.has_doubtful_number.store(true, Ordering::Relaxed);
         }
         Ok(shape::number(&number))

@@ -1,4 +1,4 @@
-//! The text of a cell: its stored value, with what its number format adds to the meaning. See ECMA-376, part 1, §18.8.31.
+//! The value of a cell as text, with what its number format adds to the meaning. See ECMA-376, part 1, §18.8.31.
 
 use std::borrow::Cow;
 
@@ -8,9 +8,9 @@ use crate::template::{notation, units};
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// 10000-01-01.
-const END_OF_DATES: f64 = 2_958_466.0;
+pub(super) const END_OF_DATES: f64 = 2_958_466.0;
 /// Excel's limit.
-const MAX_CODE_CHARACTERS: usize = 255;
+pub(super) const MAX_CODE_CHARACTERS: usize = 255;
 
 /// What the first section of a format code says.
 #[derive(Debug, Default)]
@@ -163,7 +163,7 @@ impl Format {
 }
 
 /// With the 15 significant digits that spreadsheets keep. Further ones are rounding errors.
-fn digits(value: f64) -> String {
+pub(super) fn digits(value: f64) -> String {
     let is_exact = value.fract() == 0.0;
     let rounded = (!is_exact)
         .then(|| format!("{value:.14e}").parse().ok())

@@ -1,21 +1,35 @@
-//! Converts a sheet of an Excel workbook to CSV, so that all tables are read in one way.
+//! Converts a sheet of an Excel workbook to CSV, so that all tables are read in one way. [`annotations`] carry what its
+//! cells show.
 
+mod annotations;
+mod display;
 mod formats;
+mod grid;
+mod layout;
+mod links;
+mod localiser;
+mod package;
+mod presenter;
+#[cfg(test)]
+mod reading_tests;
+mod sheet;
 #[cfg(test)]
 mod tests;
+mod uses;
 
-use std::collections::BTreeMap;
 use std::io::Cursor;
+use std::str::FromStr;
 
-use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
+use calamine::{Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
 use serde::{Deserialize, Serialize};
 
-use self::formats::Format;
-use super::csv_records::column_letters;
+pub use self::annotations::values_and_links;
+pub(super) use self::annotations::{Annotations, is_annotated};
+use self::layout::Layout;
+use self::package::Package;
+pub(super) use self::presenter::{Presenter, keep_presented};
 use super::mapping::listed;
 
-/// The limit of a batch's body.
-const MAX_CSV_BYTES: usize = 16 << 20;
 const ZIP: &[u8] = b"PK\x03\x04";
 /// The container of `.xls` files, and of encrypted workbooks.
 const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
@@ -35,6 +49,16 @@ pub enum WorkbookError {
         name: String,
         /// The names of its sheets.
         known: String,
+    },
+    /// A filter hides rows, and the options do not say what that means.
+    #[error(
+        "the sheet's filter hides {count} row(s), the first of them row {first}; set filtered_rows (--filtered-rows in the CLI) to skip or read"
+    )]
+    Filtered {
+        /// Their number.
+        count: usize,
+        /// The number that the sheet has for the first.
+        first: u64,
     },
     /// It is no readable `.xlsx` file, or has no values.
     #[error("{0}")]
@@ -60,6 +84,38 @@ impl From<XlsxError> for WorkbookError {
     }
 }
 
+/// What becomes of the rows that a filter hides.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FilteredRows {
+    /// They are left out.
+    Skip,
+    /// They are read like the others.
+    Read,
+}
+
+impl FromStr for FilteredRows {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "skip" => Ok(Self::Skip),
+            "read" => Ok(Self::Read),
+            _ => Err("must be skip or read"),
+        }
+    }
+}
+
+/// What to convert.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct SheetOptions {
+    /// The sheet's name. Default: the first visible one with data.
+    pub sheet: Option<String>,
+    /// Without it, such rows are an error.
+    pub filtered_rows: Option<FilteredRows>,
+    /// Whether the cells also get their texts and links, in a form that only batches and lists read.
+    pub annotated: bool,
+}
+
 /// One sheet as CSV.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SheetCsv {
@@ -76,13 +132,18 @@ pub fn is_workbook(bytes: &[u8]) -> bool {
     bytes.starts_with(ZIP) || bytes.starts_with(COMPOUND_FILE)
 }
 
-/// Converts the sheet named `sheet`, or else the first visible one with data.
+/// Converts one sheet. A cell whose text `is_file` loses its link.
 ///
 /// A file of a few KiB can take any amount of memory and time, so call this only in a child process with limits.
 ///
 /// # Errors
 /// See [`WorkbookError`].
-pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, WorkbookError> {
+pub fn workbook_to_csv(
+    bytes: &[u8],
+    options: &SheetOptions,
+    is_file: &dyn Fn(&str) -> bool,
+) -> Result<SheetCsv, WorkbookError> {
+    let sheet = options.sheet.as_deref();
     if bytes.starts_with(COMPOUND_FILE) {
         return Err(WorkbookError::unreadable(
             "it is an .xls file, or has a password",
@@ -108,9 +169,22 @@ pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, Wo
         }
         None => &visible[..],
     };
+    let mut package = Package::open(bytes)?;
     for name in candidates {
-        let text = convert(&mut workbook, name)?;
+        let path = package.sheet(name)?;
+        let layout = Layout::read(&mut package, &path)?;
+        let mut text = if layout.has_odd_dimension {
+            let copy = package.without_dimension(&path);
+            let copy = copy.map_err(WorkbookError::unreadable)?;
+            let mut workbook = Xlsx::new(Cursor::new(&copy[..]))?;
+            sheet::convert(&mut workbook, name, &layout, options, is_file)?
+        } else {
+            sheet::convert(&mut workbook, name, &layout, options, is_file)?
+        };
         if !text.is_empty() {
+            if options.annotated {
+                text.insert_str(0, &annotations::first_line());
+            }
             return Ok(SheetCsv {
                 text,
                 name: name.clone(),
@@ -127,124 +201,4 @@ pub fn workbook_to_csv(bytes: &[u8], sheet: Option<&str>) -> Result<SheetCsv, Wo
         sheet.map_or("a visible sheet", |_| "that sheet")
     );
     Err(WorkbookError::Invalid(message))
-}
-
-/// Streams the cells: a range of calamine's would be dense.
-fn convert(workbook: &mut Workbook<'_>, name: &str) -> Result<String, WorkbookError> {
-    let is_1904 = workbook.has_1904_epoch();
-    let mut cells = workbook.worksheet_cells_reader(name)?;
-    let mut formats = BTreeMap::new();
-    let mut grid = Grid::default();
-    let mut has_empty_cell = false;
-    while let Some((cell, style)) = cells.next_cell_with_style_id()? {
-        let format = formats
-            .entry(style.min(cells.styles().len()))
-            .or_insert_with(|| {
-                let format = cells
-                    .styles()
-                    .get(style)
-                    .and_then(|style| style.number_format.as_ref());
-                Format::parse(format.map_or("", |format| &format.format_code), is_1904)
-            });
-        has_empty_cell |= *cell.get_value() == DataRef::Empty;
-        grid.add(cell.get_position(), &format.text(cell.get_value()))?;
-    }
-    drop(cells);
-    if has_empty_cell {
-        check_formulas(workbook, name)?;
-    }
-    grid.into_csv()
-}
-
-/// Programs that write workbooks, such as openpyxl, do not calculate formulas.
-fn check_formulas(workbook: &mut Workbook<'_>, name: &str) -> Result<(), WorkbookError> {
-    let mut cells = workbook.worksheet_cells_reader(name)?;
-    while let Some(cell) = cells.next_cell_with_formula_metadata()? {
-        if cell.formula.is_some() && cell.value == DataRef::Empty {
-            let row = u64::from(cell.pos.0) + 1;
-            let column = column_letters(cell.pos.1 as usize);
-            return Err(WorkbookError::Invalid(format!(
-                "the formula in {column}{row} has no stored result; open and save the workbook in a spreadsheet program"
-            )));
-        }
-    }
-    Ok(())
-}
-
-/// The rows so far. Their width is known only at the end.
-#[derive(Default)]
-struct Grid {
-    text: String,
-    /// Those that have a value.
-    rows: Vec<GridRow>,
-}
-
-struct GridRow {
-    index: usize,
-    last_column: usize,
-    /// Its end in the text.
-    end: usize,
-}
-
-fn check_size(bytes: usize) -> Result<(), WorkbookError> {
-    if bytes > MAX_CSV_BYTES {
-        let message = format!(
-            "the sheet exceeds the limit of {} MiB as CSV",
-            MAX_CSV_BYTES >> 20
-        );
-        return Err(WorkbookError::TooLarge(message));
-    }
-    Ok(())
-}
-
-impl Grid {
-    fn add(&mut self, (index, column): (u32, u32), cell: &str) -> Result<(), WorkbookError> {
-        if cell.is_empty() {
-            return Ok(());
-        }
-        let (index, column) = (index as usize, column as usize);
-        let separators = match self.rows.pop_if(|last| last.index >= index) {
-            Some(last) if last.index == index && last.last_column < column => {
-                column - last.last_column
-            }
-            Some(_) => return Err(WorkbookError::unreadable("its cells are out of order")),
-            None => column,
-        };
-        // A row also takes a line feed, and its entry here.
-        check_size(self.text.len() + separators + cell.len() + index + self.rows.len() * 4)?;
-        self.text.extend(std::iter::repeat_n(',', separators));
-        if cell.contains([',', '"', '\n', '\r', ';', '\t']) {
-            self.text.extend(["\"", &cell.replace('"', "\"\""), "\""]);
-        } else {
-            self.text.push_str(cell);
-        }
-        self.rows.push(GridRow {
-            index,
-            last_column: column,
-            end: self.text.len(),
-        });
-        Ok(())
-    }
-
-    fn into_csv(self) -> Result<String, WorkbookError> {
-        let last_column = self
-            .rows
-            .iter()
-            .map(|row| row.last_column)
-            .max()
-            .unwrap_or(0);
-        let mut csv = String::new();
-        let mut start = 0;
-        let mut next_index = 0;
-        for row in &self.rows {
-            let padding = last_column - row.last_column;
-            check_size(csv.len() + (row.index - next_index) + (row.end - start) + padding + 1)?;
-            csv.extend(std::iter::repeat_n('\n', row.index - next_index));
-            csv.push_str(&self.text[start..row.end]);
-            csv.extend(std::iter::repeat_n(',', padding).chain(['\n']));
-            start = row.end;
-            next_index = row.index + 1;
-        }
-        Ok(csv)
-    }
 }

@@ -84,6 +84,11 @@ fn workbook(sheets: &[(&str, &str)], strings: &str) -> Vec<u8> {
             format!("<worksheet><sheetData>{rows}</sheetData></worksheet>"),
         )
     }));
+    package(parts)
+}
+
+/// A file with these paths and contents.
+pub(super) fn package(parts: Vec<(String, String)>) -> Vec<u8> {
     let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (name, content) in parts {
         zip.start_file(
@@ -96,7 +101,7 @@ fn workbook(sheets: &[(&str, &str)], strings: &str) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
-fn text(content: &str) -> String {
+pub(super) fn text(content: &str) -> String {
     let escaped = content.replace('&', "&amp;").replace('<', "&lt;");
     format!(r#"<c t="inlineStr"><is><t xml:space="preserve">{escaped}</t></is></c>"#)
 }
@@ -107,7 +112,12 @@ fn number(style: usize, value: impl std::fmt::Display) -> String {
 
 /// The CSV, or the error's message.
 fn outcome(bytes: &[u8], sheet: Option<&str>) -> String {
-    workbook_to_csv(bytes, sheet).map_or_else(|error| error.to_string(), |csv| csv.text)
+    let options = SheetOptions {
+        sheet: sheet.map(str::to_owned),
+        ..SheetOptions::default()
+    };
+    workbook_to_csv(bytes, &options, &|_| false)
+        .map_or_else(|error| error.to_string(), |csv| csv.text)
 }
 
 fn of_rows(rows: &str) -> String {
