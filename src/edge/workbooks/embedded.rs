@@ -8,8 +8,8 @@ use serde::de::{Deserializer as _, Error as _, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::{FILTERED_ROWS, SHEET};
-use crate::composition::{Violation, ViolationCode, member};
+use super::{FILTERED_ROWS, SHEET, member};
+use crate::composition::{Violation, ViolationCode};
 use crate::template::SheetOptions;
 
 pub(super) const FIELD: &str = "workbook";

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use futures::future::BoxFuture;
 
 use self::embedded::Embedded;
-use crate::composition::{Violation, ViolationCode, member};
+use crate::composition::{Violation, ViolationCode};
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
 use crate::extract::{Accepts, JsonBody, Workspace};
@@ -46,7 +46,7 @@ fn take_options(params: &mut Params, annotated: bool) -> Result<SheetOptions, Ap
 impl JsonBody {
     /// The body with CSV in place of its workbooks. One that is a workbook itself takes its options from `params`.
     pub(super) async fn with_sheets(
-        mut self,
+        self,
         edge: &Edge,
         workspace: &str,
         params: &mut Params,
@@ -57,23 +57,23 @@ impl JsonBody {
         }
         // It also covers the result, until that has memory of its own.
         let _process = edge.memory.workbooks.take(workspace, 1).await;
-        let bytes = if is_file {
+        let (body, bytes) = if is_file {
             let options = take_options(params, true)?;
             let csv = edge.parts.workbooks.to_csv(self.bytes(), &options).await;
             let csv = csv.map_err(|error| rejection(&error, "", "body"))?;
-            csv.text.into_bytes()
+            (self, csv.text.into_bytes())
         } else {
             let find = move || (Embedded::all(self.bytes()), self);
-            let found;
-            (found, self) = edge.pool.run(workspace, find).await?;
+            let (found, body) = edge.pool.run(workspace, find).await?;
             let found = found.map_err(ApiError::validation)?;
             if found.is_empty() {
-                return Ok(self);
+                return Ok(body);
             }
-            self.with_tables(edge, found).await?
+            let bytes = body.with_tables(edge, found).await?;
+            (body, bytes)
         };
         let memory = edge.memory.sheets.take(workspace, bytes.len()).await;
-        Ok(self.replaced(bytes, memory))
+        Ok(body.replaced(bytes, memory))
     }
 
     /// The JSON with a table for each of its `workbooks`.
@@ -85,7 +85,8 @@ impl JsonBody {
         let mut json = Vec::new();
         let mut end = 0;
         for workbook in workbooks {
-            let rejected = |error| rejection(&error, &workbook.path, embedded::FIELD);
+            let rejected =
+                |error: WorkbookError| rejection(&error, &workbook.path, embedded::FIELD);
             let conversion = edge
                 .parts
                 .workbooks
@@ -146,6 +147,14 @@ pub(crate) async fn to_csv(
     let memory = edge.memory.new_rows.take(&workspace, csv.len()).await;
     let body = until_sent(memory, csv.len(), Body::from(csv));
     Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], body).into_response())
+}
+
+/// The path of a field of the object at `owner`, which is empty for the body.
+fn member(owner: &str, field: &str) -> String {
+    match owner {
+        "" => field.to_owned(),
+        _ => format!("{owner}.{field:.64}"),
+    }
 }
 
 /// `owner` is the path of the object that has the options, and the workbook as its field `file`.
