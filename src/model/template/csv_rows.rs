@@ -130,7 +130,13 @@ impl TableReader<'_> {
             .or_else(|| {
                 (!options.columns.is_empty()).then(|| find_header(text, &|_| true, is_list))?
             })
-            .ok_or_else(|| vec![no_header(text, variables, layout)])?;
+            .ok_or_else(|| {
+                let mut error = no_header(text, variables, layout);
+                if values.is_some() {
+                    error.message += "; sheet or --sheet chooses another sheet";
+                }
+                vec![error]
+            })?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
         let mut results = result_columns(&columns);

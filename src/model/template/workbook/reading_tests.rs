@@ -207,6 +207,7 @@ fn a_text_keeps_digits_signs_and_iso_dates_that_a_sheet_may_not_show() {
         ("-5~0;[Red]0", json!("-5")),
         (r#"-12~[>=1000000]0,,"M";[>=1000]0,"K";0"#, json!("-12")),
         ("-0.001~0.00", json!("0.00")),
+        ("17420.499999999996~#,##0", json!("17,421")),
         ("0.285~0%", json!("29%")),
         ("1e20~#,##0", json!("100000000000000000000")),
         ("0~0;-0;;@", Value::Null),
@@ -540,6 +541,17 @@ fn a_url_gets_the_target_of_its_link() {
         &RowOptions::default(),
     );
     assert_eq!(column(drawn, "a")[0], "Photo");
+}
+
+#[test]
+fn a_cover_sheet_is_rejected_with_the_option_for_another() {
+    let template = template(&json!({"a": "text"}), "{{a}}", "en");
+    let error = Book::of(&["Read me"]).read(&template, &RowOptions::default());
+    assert!(
+        error
+            .unwrap_err()
+            .ends_with("--sheet chooses another sheet")
+    );
 }
 
 #[test]
