@@ -29,7 +29,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bytes::Bytes;
-use framelane_types::{Digest, LogTime, ObjectKey, ObjectRef};
+use framelane_types::{Digest, LogTime, ObjectKey, ObjectRef, without_bidi_controls};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -249,7 +249,8 @@ pub fn disposition(kind: &str, filename: &str) -> String {
             _ => '_',
         })
         .collect();
-    let encoded = utf8_percent_encode(filename, &PLAIN);
+    let filename = without_bidi_controls(filename);
+    let encoded = utf8_percent_encode(&filename, &PLAIN);
     format!("{kind}; filename=\"{ascii}\"; filename*=UTF-8''{encoded}")
 }
 

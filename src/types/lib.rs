@@ -11,6 +11,7 @@ mod cost;
 pub mod disk_space;
 pub mod fault;
 pub mod file_kind;
+mod file_name;
 mod frames;
 mod ids;
 mod job;
@@ -31,6 +32,7 @@ pub use asset::{
 };
 pub use cause::Cause;
 pub use cost::{Cost, CostMeter, process_cpu_time};
+pub use file_name::without_bidi_controls;
 pub use frames::{FrameIndex, FrameRange, FrameRate};
 pub use ids::{
     Boot, Epoch, Generation, Incarnation, JobId, Level, LogIndex, LogTime, NodeId, NotAnId,

@@ -166,6 +166,20 @@ async fn names_are_portable_and_distinct() {
 }
 
 #[tokio::test]
+async fn names_have_no_directional_controls() {
+    let batch = Batch::start(1).await;
+    let name = "a\u{202e}b\u{2066}\u{200c}\u{200d}c.mp4";
+    batch.complete(name, VIDEO).await;
+    let names = batch.archive("").await.names();
+    assert_eq!(names, ["a_b_\u{200c}\u{200d}c.mp4"]);
+    let header = framelane_store::disposition("attachment", name);
+    assert!(
+        header.ends_with("''a_b_%E2%80%8C%E2%80%8Dc.mp4"),
+        "{header}"
+    );
+}
+
+#[tokio::test]
 async fn the_url_opens_one_batch_on_any_server_until_it_expires() {
     let batch = Batch::start(1).await;
     let world = &batch.world;

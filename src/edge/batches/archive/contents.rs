@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use cluster::model::{Artifact, JobId, JobStatus, ObjectRef};
+use cluster::model::{Artifact, JobId, JobStatus, ObjectRef, without_bidi_controls};
 use cluster::state::{Job, RenderBatch};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
@@ -103,7 +103,7 @@ fn portable_name(id: JobId, artifact: &Artifact, index: u32, rows: u32) -> FileN
     let name = artifact.filename.as_str();
     let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
     let is_portable = name.len() <= MAX_NAME_BYTES && !name.contains(FORBIDDEN) && !is_device(name);
-    let mut stem = stem.replace(FORBIDDEN, "_");
+    let mut stem = without_bidi_controls(stem).replace(FORBIDDEN, "_");
     if !is_portable || stem == id.to_string() {
         let width = rows.to_string().len();
         stem = format!("{:0width$}-{stem}", index + 1);

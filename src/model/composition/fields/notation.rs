@@ -2,6 +2,7 @@
 
 use std::f64::consts::PI;
 
+use framelane_types::without_bidi_controls;
 use serde_json::Value;
 use url::Url;
 
@@ -301,7 +302,7 @@ pub(super) fn file_name(value: &Value) -> Result<String, Misfit> {
             "must not include an extension; it is added from output_format",
         ));
     }
-    Ok(text)
+    Ok(without_bidi_controls(&text))
 }
 
 #[cfg(test)]
