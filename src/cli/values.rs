@@ -32,10 +32,10 @@ pub(super) struct ValueFlags {
     /// Keep only the input rows for which this holds, as in `status == "Active"`; repeatable. With `LIST=` before it, it applies to that list's file.
     #[arg(long = "where", value_name = "EXPRESSION")]
     conditions: Vec<String>,
-    /// Order the input rows by a column or an expression, as in `date desc`. With `LIST=` before it, it applies to that list's file.
+    /// Order the input rows by columns or expressions, as in `points desc, name`; repeatable. With `LIST=` before it, it applies to that list's file.
     #[arg(long, value_name = "COLUMN")]
     order_by: Vec<String>,
-    /// Keep only this many of the selected rows. With `LIST=` before it, it applies to that list's file.
+    /// Keep only this many of the selected rows, or of their groups. With `LIST=` before it, it applies to that list's file.
     #[arg(long, value_name = "COUNT", value_parser = count)]
     limit: Vec<String>,
     /// The key of the rows in a JSON file with several arrays, such as `data.products`. With `LIST=` before it, it applies to that list's file.
@@ -60,7 +60,7 @@ pub(super) enum MainTable {
 pub(super) struct TableFlags<'a> {
     pub(super) columns: BTreeMap<String, String>,
     pub(super) condition: Option<String>,
-    pub(super) order_by: Option<&'a str>,
+    pub(super) order_by: Option<String>,
     pub(super) limit: Option<usize>,
     pub(super) rows_at: Option<&'a str>,
     pub(super) sheet: Option<&'a str>,
@@ -250,10 +250,11 @@ impl ValueFlags {
             None => !lists.iter().any(|list| template.has_field(list, name)),
         });
         let conditions = self.conditions.iter().filter_map(own).map(str::to_owned);
+        let keys = Vec::from_iter(self.order_by.iter().filter_map(own));
         TableFlags {
             columns: columns.cloned().collect(),
             condition: conditions.reduce(|earlier, next| RowOptions::conjunction(&earlier, &next)),
-            order_by: self.order_by.iter().rev().find_map(own),
+            order_by: (!keys.is_empty()).then(|| keys.join(", ")),
             limit: self
                 .limit
                 .iter()
@@ -332,9 +333,9 @@ impl ValueFlags {
         anyhow::ensure!(
             unused.condition.is_none()
                 && unused.limit.is_none()
+                && unused.order_by.is_none()
                 && unused
-                    .order_by
-                    .or(unused.rows_at)
+                    .rows_at
                     .or(unused.sheet)
                     .or(unused.filtered_rows)
                     .is_none(),

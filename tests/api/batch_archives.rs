@@ -170,8 +170,8 @@ async fn names_have_no_directional_controls() {
     let batch = Batch::start(1).await;
     let name = "a\u{202e}b\u{2066}\u{200c}\u{200d}c.mp4";
     batch.complete(name, VIDEO).await;
-    let names = batch.archive("").await.names();
-    assert_eq!(names, ["a_b_\u{200c}\u{200d}c.mp4"]);
+    let archive = batch.archive("").await;
+    assert_eq!(archive.names(), ["a_b_\u{200c}\u{200d}c.mp4"]);
     let header = framelane_store::disposition("attachment", name);
     assert!(
         header.ends_with("''a_b_%E2%80%8C%E2%80%8Dc.mp4"),

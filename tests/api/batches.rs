@@ -414,11 +414,12 @@ async fn errors_and_fuel_of_expressions_name_their_row() {
 }
 
 #[tokio::test]
-async fn dropped_data_and_each_other_currency_have_a_warning() {
+async fn dropped_data_and_each_allowed_currency_have_a_warning() {
     let world = World::new();
     let number = json!({"type": "number"});
     let template = json!({"variables": {"now": number, "was": number, "stars": {"type": "number", "default": 0}},
-        "elements": [{"type": "text", "text": "${{now}} ${{was}} {{stars}}", "duration": 1}]});
+        "elements": [{"type": "text", "text": "${{now}} ${{was}} {{stars}}", "duration": 1}],
+        "allow": ["currency_mismatch"]});
     let query = project(&world, &template)
         .await
         .replace("/v1/projects/", "project_id=");

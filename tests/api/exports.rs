@@ -291,7 +291,7 @@ proptest! {
 async fn a_dry_run_numbers_the_other_row_of_a_finding() {
     let text = json!({"type": "text", "text": "${{price}}", "duration": 1});
     let template = json!({"variables": {"name": {"type": "text"}, "price": {"type": "number"}},
-        "output_filename": "{{name}}", "elements": [text]});
+        "output_filename": "{{name}}", "elements": [text], "allow": ["currency_mismatch"]});
     let rows = json!([{"name": "a", "price": 1}, {"name": "b", "price": 1}, {"name": "c", "price": "€1"},
         {"name": "b", "price": 1}, {"name": "d"}]);
     let world = World::new();
@@ -301,7 +301,11 @@ async fn a_dry_run_numbers_the_other_row_of_a_finding() {
     let other_rows: Value = findings
         .map(|finding| json!([finding["code"], finding["other_row"]]))
         .collect();
-    let expected = json!([["conflict", 2], ["required", null], ["unused_data", 3]]);
+    let expected = json!([
+        ["conflict", 2],
+        ["required", null],
+        ["currency_mismatch", 3]
+    ]);
     assert_eq!(other_rows, expected, "{refused}");
 
     body["skip_invalid"] = true.into();

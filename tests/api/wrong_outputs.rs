@@ -78,6 +78,40 @@ async fn a_dry_run_and_the_preview_of_a_window_list_what_would_fail() {
 }
 
 #[tokio::test]
+async fn a_row_with_a_wrong_figure_or_text_is_invalid() {
+    let variables = json!({"name": {"type": "text"}, "price": {"type": "number"}});
+    let text = json!({"type": "text", "text": "{{name}} ${{price}}", "duration": 1});
+    let rows = [
+        ("a", "19.90"),
+        ("b", "€19.90"),
+        ("#N/A", "1"),
+        ("<p>c</p>", "1"),
+    ];
+    let mut batch = json!({"render_request": {"variables": variables, "elements": [text]},
+        "rows": rows.map(|(name, price)| json!({"name": name, "price": price}))});
+    let world = World::new();
+    let rejected = world.post("/v1/batches", &batch).await;
+    for part in [
+        "3 of 4 rows",
+        "currency_mismatch in price",
+        "formula_error in name",
+        "striptags",
+    ] {
+        assert_has(&rejected, 422, part);
+    }
+    batch["skip_invalid"] = json!(true);
+    assert_eq!(
+        world.post("/v1/batches", &batch).await.json()["rows"]["invalid"],
+        3
+    );
+    batch["render_request"]["allow"] = json!(["currency_mismatch", "html_drawn"]);
+    assert_eq!(
+        world.post("/v1/batches", &batch).await.json()["rows"]["invalid"],
+        1
+    );
+}
+
+#[tokio::test]
 async fn a_fault_of_the_template_rejects_a_batch_and_one_of_a_value_does_not() {
     let (world, mut batch) = (World::new(), request(2));
     batch["rows"][1]["name"] = json!(" ");

@@ -230,13 +230,33 @@ async fn a_duplicate_keeps_its_number_whichever_rows_are_rendered() -> Result<()
 }
 
 #[tokio::test]
+async fn a_ranking_renders_its_valid_rows_under_safe_names() -> Result<()> {
+    let text = json!({"type": "text", "text": "${{price}}", "duration": 1, "font_size": 4});
+    let directory = Directory::new(json!({"price": {"type": "number"}}), json!([text])).await?;
+    let rows = "name,time,price\nslow,1:02:10,1\nd,59:30,1\nc\u{202e};=1,59:30,$2\neuro,48:05,€3";
+    fs::write(directory.file("rows.csv"), rows)?;
+    let flags = "--order-by time --order-by name --limit 2 --skip-invalid";
+    let printed = directory
+        .stderr(&format!("batch template.json rows.csv -o out {flags}"))
+        .await?;
+    ensure!(directory.file("out/c_;=1.png").try_exists()?, "{printed}");
+    let manifest = fs::read_to_string(directory.file("out/manifest.csv"))?;
+    let lines = Vec::from_iter(manifest.lines().skip(1));
+    ensure!(
+        matches!(lines[..], [first, second] if first.contains("currency_mismatch") && second.contains(";'=1,59:30")),
+        "{manifest}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
 async fn warnings_about_rows_are_printed_once() -> Result<()> {
     let variables = json!({"price": {"type": "number"}, "stars": {"type": "number", "default": 0}});
     let text = json!({"type": "text", "text": "${{price}} {{stars}}", "duration": 1});
     let directory = Directory::new(variables, json!([text])).await?;
     for rows in [
-        "name,price,Rating\n#UNKNOWN!,€5,2",
-        r##"{"name": "#UNKNOWN!", "price": "€5", "Rating": 2}"##,
+        "name,price,Rating\n#SAKNAS,5%,2",
+        r##"{"name": "#SAKNAS", "price": "5%", "Rating": 2}"##,
     ] {
         fs::write(directory.file("rows.txt"), rows)?;
         let printed = directory

@@ -11,6 +11,7 @@ use framelane_model::template::{
     Extreme, FileName, InvalidRows, Missing, Packed, Reading, Row, RowOptions, RowSource, Table,
     Template, Triage, Values, number_duplicates,
 };
+use framelane_types::without_bidi_controls;
 use serde_json::{Value, json};
 
 use super::paths::ComputedPaths;
@@ -326,7 +327,7 @@ fn read_rows(
     let bytes = crate::cli::table_file::read(&call.rows, flags.sheet, flags.filtered_rows)?;
     let mut options = RowOptions::new(call.group_by.as_deref(), flags.columns);
     options.condition = flags.condition;
-    options.order_by = flags.order_by.map(str::to_owned);
+    options.order_by = flags.order_by;
     options.limit = flags.limit;
     let is_read = |key: &str| template.has_variable(key) || options.names_column(key);
     let rows = json_rows(&call.rows, &bytes, flags.rows_at, is_read)?;
@@ -412,7 +413,7 @@ fn output(template: &Template, values: Values, label: String) -> Result<Output, 
         .collect();
     let stem = composition["output_filename"]
         .as_str()
-        .map_or(label, str::to_owned);
+        .map_or(label, without_bidi_controls);
     let name = format!(
         "{stem}.{}",
         composition["output_format"].as_str().unwrap_or("mp4")

@@ -81,9 +81,9 @@ pub(crate) struct NewBody {
     /// An expression over an input row's cells, such as `status == "Active"`. Only the rows for which it holds are kept.
     #[schema(rename = "where")]
     condition: Option<String>,
-    /// A column or an expression that orders the selected rows, such as `date desc`.
+    /// Columns or expressions that order the selected rows, such as `points desc, name`.
     order_by: Option<String>,
-    /// The number of those rows to keep, before `group_by`.
+    /// The number of renders to keep: the first of those rows, or with `group_by` the first groups.
     #[schema(minimum = 1)]
     limit: Option<usize>,
     /// Renders the valid rows instead of rejecting the batch. The others get the status `invalid`.

@@ -166,10 +166,13 @@ impl Totals {
             .map_err(|found| expanded.blame(found))?;
         edge.destination_prefix(workspace, &composition)
             .map_err(|found| expanded.blame(vec![found]))?;
-        // What a value causes fails only its row, when that is rendered.
+        // What else a value causes fails only its row, when that is rendered.
         let mut failures = expanded.failures(&composition, &warnings);
-        let literal = ViolationCode::Failure(WarningCode::PlaceholderUnfilled);
-        failures.retain(|failure| failure.code == literal || !expanded.is_of_value(&failure.path));
+        failures.retain(|failure| {
+            matches!(failure.code, ViolationCode::Failure(code)
+                if code == WarningCode::PlaceholderUnfilled || code.invalidates_row())
+                || !expanded.is_of_value(&failure.path)
+        });
         if !failures.is_empty() {
             return Err(failures);
         }

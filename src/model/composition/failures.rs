@@ -37,11 +37,22 @@ impl WarningCode {
             Self::PersonNotFound => (Picture, Self::BackgroundUncertain),
             Self::PlaceholderUnfilled => (OfField, Self::PlaceholderIgnored),
             Self::UnitMistaken => (OfField, Self::SuspiciousUnit),
-            Self::TextEmpty => (Any, Self::SuspiciousValue),
+            Self::TextEmpty | Self::FormulaError => (Any, Self::SuspiciousValue),
+            Self::CurrencyMismatch => (Any, Self::UnusedData),
+            Self::HtmlDrawn => (Picture, Self::SuspiciousValue),
+            Self::TimeZoneUnknown => (Any, Self::SuspiciousExpression),
             Self::CutsAfterEnd => (Any, Self::Clamped),
             Self::SourceIncomplete => (Any, Self::SourceDamaged),
             _ => return None,
         })
+    }
+
+    /// Whether a row of a batch that has this failure is invalid, as one with an unreadable cell is.
+    pub fn invalidates_row(self) -> bool {
+        matches!(
+            self,
+            Self::CurrencyMismatch | Self::FormulaError | Self::HtmlDrawn | Self::TimeZoneUnknown
+        )
     }
 
     /// Damage and missing speech fail in every dialect.

@@ -96,6 +96,18 @@ warning_codes! {
         TextEmpty = "text_empty", Failure,
             cause: "A required text variable that is drawn or spoken is empty",
             remedy: "Give it a value, or declare `\"default\": \"\"`";
+        CurrencyMismatch = "currency_mismatch", Failure,
+            cause: "An amount such as `€19.90` is shown in another currency, without being converted",
+            remedy: "Correct the currency, or convert the amount in `columns`";
+        FormulaError = "formula_error", Failure,
+            cause: "A text value is the error of a spreadsheet formula, such as `#N/A`",
+            remedy: "Correct the formula, or exclude the row with `where`";
+        HtmlDrawn = "html_drawn", Failure,
+            cause: "A value in a drawn text has a closing HTML tag, or an entity such as `&amp;`",
+            remedy: "Apply the filter `striptags`, in the template or in `columns`";
+        TimeZoneUnknown = "time_zone_unknown", Failure,
+            cause: "A time such as `14:30 BST` names a zone from which it cannot be converted to `time_zone`",
+            remedy: "Write a date with an offset, as in `2026-07-01T14:30+01:00`";
         PlaceholderUnfilled = "placeholder_unfilled", Failure,
             cause: "`{{name}}` without `variables`, or `{name}` with it, would be drawn or spoken as it is",
             remedy: "Use double braces, and declare the variable";
@@ -106,7 +118,7 @@ warning_codes! {
             cause: "No family of a drawn text's `font_family` is installed",
             remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or name a fallback, as in `\"Lato, sans-serif\"`";
         UnitMistaken = "unit_mistaken", Failure,
-            cause: "A literal `opacity` or `volume`, which are percentages, is above 0 and up to 1, or a text's `stroke_width`, which is in em, is 1 or more",
+            cause: "A literal `opacity` or `volume`, which are percentages, is above 0 and up to 1, or a text's `stroke_width`, which is in em, is 1 or more; a value such as `38%` is used where 0.38 is needed",
             remedy: "Use the value that the message suggests";
         PresetNotFound = "preset_not_found", Failure,
             cause: "`animation_preset` names no preset",
@@ -154,7 +166,7 @@ warning_codes! {
             cause: "A required list, or a required text that is not drawn, is empty, a number is drawn without its zeros, or a [cell or row](batches.md#csv) looks wrong; it is used as given",
             remedy: "Correct the data, or the variable's type or default";
         UnusedData = "unused_data", Warning,
-            cause: "No variable reads a [column that seems meant for one](batches.md#unused-data), or a number is shown in another currency than its own",
+            cause: "No variable reads a [column that seems meant for one](batches.md#unused-data), or a number may be shown in another currency than its own",
             remedy: "Rename the column, or correct the currency";
         RowsSkipped = "rows_skipped", Warning,
             cause: "A batch with `skip_invalid` has [invalid rows](batches.md#invalid-rows), and renders only the others",
@@ -163,8 +175,8 @@ warning_codes! {
             cause: "A Jinja statement is drawn as it is, or a placeholder that is escaped or in a monospaced family",
             remedy: "Use double braces, and declare the variable";
         SuspiciousExpression = "suspicious_expression", Warning,
-            cause: "`{{- n }}` negates its value, `plural` has a form that the locale never uses, text is ordered against time, or the template calls `warn`",
-            remedy: "Remove the minus, test the number with `if`, or declare a `date` or `duration`";
+            cause: "`plural` has a form that the locale never uses, or the template calls `warn`",
+            remedy: "Test the number with `if`, or follow the template's message";
         CopiesOverlap = "copies_overlap", Warning,
             cause: "The copies of a repeated element all have the same time and position",
             remedy: "Put them in a box, or repeat a scene";

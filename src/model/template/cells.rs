@@ -7,20 +7,14 @@ use serde_json::{Value, json};
 
 use super::blank_items::{is_blank_item, is_false, is_null};
 use super::fields::{unknown, violation};
+use super::formula_errors::{IS_FORMULA_ERROR, is_formula_error};
 use super::list_values::is_table;
 use super::marks::{Marks, NOT_A_NUMBER};
-use super::notation::{self, Mark};
+use super::notation::{self, Mark, Written};
+use super::number_uses::Shown;
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 use super::{MAX_VIOLATIONS, Template, Values, units};
-use crate::composition::{Violation, ViolationCode};
-
-/// What spreadsheets show for a failed formula, in their most common languages.
-const FORMULA_ERRORS: &str = "#N/A #REF! #VALUE! #DIV/0! #NAME? #NUM! #NULL! #SPILL! #CALC! #ERROR! #NV #WERT! #BEZUG! \
-                              #ZAHL! #VALEUR! #NOM? #N/D #¡VALOR! #¡REF! #VALOR! #NOME?";
-
-pub(super) fn is_rejected_error(cell: &str) -> bool {
-    cell.starts_with('#') && FORMULA_ERRORS.split(' ').any(|error| error == cell)
-}
+use crate::composition::{Violation, ViolationCode, WarningCode};
 
 /// The variable that a column or `--set` names.
 pub(super) struct Target<'a> {
@@ -52,6 +46,9 @@ pub(super) struct Column<'a> {
     pub(super) marks: Marks,
     /// Airtable writes `checked`, and leaves the other cells empty.
     is_checkbox: bool,
+    /// How the template shows its numbers.
+    shown: Shown,
+    allows_formula_errors: bool,
 }
 
 impl<'a> Column<'a> {
@@ -64,9 +61,39 @@ impl<'a> Column<'a> {
             target,
             marks: Marks::new(delimiter),
             is_checkbox: false,
+            shown: Shown::default(),
+            allows_formula_errors: false,
         }));
         columns.sort_by_key(|column| column.index);
         columns
+    }
+
+    /// Learns what `template` does with the values of `columns`.
+    pub(super) fn note_uses(columns: &mut [Self], template: &Template) {
+        let allows_formula_errors = template.allows(WarningCode::FormulaError);
+        for column in columns {
+            match column.target.variable.kind {
+                Kind::Number { .. } => column.shown = template.shown(&column.target.path()).clone(),
+                Kind::Text { .. } => column.allows_formula_errors = allows_formula_errors,
+                _ => {}
+            }
+        }
+    }
+
+    /// A cell's number. It stays text if the expansion needs its unit or its decimals, as it would be in JSON.
+    fn number(
+        &self,
+        cell: &str,
+        locale_mark: &dyn Fn() -> Option<Mark>,
+    ) -> Result<Value, &'static str> {
+        let number = self.marks.read(cell, locale_mark)?;
+        if !self.shown.needs_text(cell) {
+            return Ok(number);
+        }
+        Ok(match units::of(cell) {
+            Some(unit) if notation::is_ambiguous(cell) => notation::with_unit(&number, unit),
+            _ => cell.into(),
+        })
     }
 
     /// Learns the notation of `columns` from a record.
@@ -108,6 +135,7 @@ impl Template {
                     if notation::is_ambiguous(text)
                         || notation::lone_number(text).is_some()
                             && (notation::has_padding(text, Mark::Point)
+                                || Written::of(text) == Written::Cents
                                 || units::of(text).is_some()) =>
                 {
                     Ok(text.as_str().into())
@@ -339,7 +367,7 @@ pub(super) fn values_of<'a>(
             values.insert(list.name.clone(), json!([]));
         }
         let is_text = matches!(kind, Kind::Text { .. });
-        let cell = if is_text { cell } else { cell.trim() };
+        let cell = notation::without_formula(if is_text { cell } else { cell.trim() });
         if cell.is_empty()
             || matches!(
                 kind,
@@ -425,8 +453,8 @@ fn parse(
     column: Option<&Column<'_>>,
     locale_mark: &dyn Fn() -> Option<Mark>,
 ) -> Result<Value, &'static str> {
-    if column.is_some() && is_rejected_error(cell) {
-        return Err("is the error of a spreadsheet formula");
+    if column.is_some_and(|column| !column.allows_formula_errors) && is_formula_error(cell) {
+        return Err(IS_FORMULA_ERROR);
     }
     match kind {
         // Only seconds such as `3,127` depend on their column. A computed cell has an exponent.
@@ -436,7 +464,7 @@ fn parse(
             Ok(cell.into())
         }
         Kind::Number { .. } | Kind::Duration { .. } => match column {
-            Some(column) => column.marks.read(cell, locale_mark),
+            Some(column) => column.number(cell, locale_mark),
             None => notation::lone_number(cell).ok_or(NOT_A_NUMBER),
         },
         Kind::Boolean => notation::boolean(cell)

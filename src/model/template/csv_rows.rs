@@ -16,6 +16,7 @@ use super::file_order::FileOrders;
 use super::formulas::Fuel;
 use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, number_groups};
 use super::item_columns::{FieldNames, ItemColumns, canonical};
+use super::manifest::unescaped;
 use super::mapping::{Mapped, listed};
 use super::marks::Marks;
 use super::numbers::{CellWarnings, NumberReader};
@@ -23,7 +24,7 @@ use super::reading::{Reading, TableReader};
 use super::row_slips::Sheet;
 use super::series::{repeated_in_sheet, skip_footer};
 use super::summary_rows::SummaryRows;
-use super::table::{check_count, check_width, needs_apostrophe, result_columns};
+use super::table::{check_count, check_width, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
 use super::workbook::{Annotations, Presenter, is_annotated, keep_presented};
@@ -196,7 +197,7 @@ impl TableReader<'_> {
                 })
         };
         if is_manifest {
-            columns = Vec::from_iter(header.cells.iter().map(unescaped).map(str::to_owned));
+            columns = Vec::from_iter(header.cells.iter().map(unescaped));
         }
         let targets = targets
             .into_iter()
@@ -216,6 +217,7 @@ impl TableReader<'_> {
                 return Err(unreadable(&message));
             }
         }
+        Column::note_uses(&mut targets, template);
         if !formulas.is_empty() {
             // The rows that `where` excludes show the file's notation too.
             for record in input() {
@@ -403,12 +405,6 @@ fn row_targets<'a>(
         );
     }
     Ok(targets)
-}
-
-/// A manifest's cell without the apostrophe that protects it from spreadsheets.
-fn unescaped(cell: &str) -> &str {
-    let rest = cell.strip_prefix('\'');
-    rest.filter(|rest| needs_apostrophe(rest)).unwrap_or(cell)
 }
 
 fn no_header(text: &str, variables: &Variables, layout: Layout<'_>) -> Violation {

@@ -85,7 +85,11 @@ impl Selector<'_, '_> {
             }
         }
         if self.formulas.ranks() {
-            let kept = self.formulas.ranked(keys)?;
+            let group_of = |index: usize| {
+                let cell = selection.records[index].1.get(self.formulas.group_column?);
+                Some(cell.unwrap_or_default().to_owned())
+            };
+            let kept = self.formulas.ranked(&keys, group_of)?;
             selection.excluded += selection.records.len() - kept.len();
             let mut all = Vec::from_iter(selection.records.into_iter().map(Some));
             selection.records = kept

@@ -1,4 +1,4 @@
-//! The types `date` and `duration`, time zones, and the warning about text order.
+//! The types `date` and `duration`, time zones, and dates in text.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -27,61 +27,32 @@ fn shown(request: &Value) -> Value {
 }
 
 #[test]
-fn types_compare_by_value_where_text_warns() {
+fn dates_and_durations_compare_by_value_also_as_text() {
     let offsets = "2026-03-05T09:00-05:00;2026-03-05T12:00Z";
-    for (kind, cells, source, as_text, by_value) in [
-        (
-            "date",
-            "9/30/2026;10/15/2026",
-            "all|max",
-            "9/30/2026",
-            "10/15/2026",
-        ),
-        (
-            "date",
-            "9/3/2026;10/15/2026",
-            "all|min",
-            "10/15/2026",
-            "9/3/2026",
-        ),
-        (
-            "date",
-            "25.03.2026",
-            "all[0] < '02.04.2026'",
-            "false",
-            "true",
-        ),
+    for (kind, cells, source, expected) in [
+        ("date", "9/30/2026;10/15/2026", "all|max", "10/15/2026"),
+        ("date", "9/3/2026;10/15/2026", "all|min", "9/3/2026"),
+        ("date", "25.03.2026", "all[0] < '02.04.2026'", "true"),
         (
             "date",
             "25.03.2026;",
             "rows|selectattr('at', '>', '02.04.2026')|length",
-            "1",
             "0",
         ),
-        (
-            "date",
-            "Nov 2025;Jan 2026",
-            "all|sort|first",
-            "Jan 2026",
-            "Nov 2025",
-        ),
-        ("date", offsets, "(all|sort|first)[11:13]", "09", "12"),
+        ("date", "Nov 2025;Jan 2026", "all|sort|first", "Nov 2025"),
+        ("date", offsets, "(all|sort|first)[11:13]", "12"),
         (
             "duration",
             "1:02:30;22:10",
-            "all|sort|first",
-            "1:02:30",
-            "1330",
+            "all|sort|first == all[1]",
+            "true",
         ),
+        ("duration", "1:02:30;22:10", "all[0] > all[1]", "true"),
     ] {
-        for (kind, expected, warning_count) in [("text", as_text, 1), (kind, by_value, 0)] {
+        for kind in ["text", kind] {
             let request = request(kind, cells, source);
             assert_eq!(shown(&request), expected, "{request}");
-            assert_eq!(
-                expanded(&request).unwrap().warnings().len(),
-                warning_count,
-                "{request}"
-            );
+            assert_eq!(expanded(&request).unwrap().warnings(), [], "{request}");
         }
     }
 }
@@ -218,7 +189,7 @@ proptest! {
 }
 
 #[test]
-fn a_zone_name_that_is_ignored_or_ambiguous_warns() {
+fn a_zone_name_that_is_ignored_or_ambiguous_fails() {
     for (zone, kind, cell, expected) in [
         (
             "Europe/Berlin",
@@ -247,6 +218,8 @@ fn a_zone_name_that_is_ignored_or_ambiguous_warns() {
         ),
         ("America/Chicago", "date", "2026-01-05 14:30 CST", None),
         ("Europe/London", "text", "14:30 BST", None),
+        ("America/New_York", "text", "8:00 PM ET", None),
+        ("UTC", "text", "14:30 GMT", None),
         ("Europe/Berlin", "date", "2026-07-01 14:30 EDT", None),
         ("Europe/Berlin", "date", "2026-07-01 14:30 +0100 BST", None),
         ("Europe/Berlin", "text", "14:30 Uhr", None),
@@ -256,7 +229,9 @@ fn a_zone_name_that_is_ignored_or_ambiguous_warns() {
         request["time_zone"] = json!(zone);
         match (expanded(&request).unwrap().warnings(), expected) {
             ([], None) => {}
-            ([warning], Some(part)) if warning.message.contains(part) => {}
+            ([warning], Some(part)) if warning.message.contains(part) => {
+                assert_eq!(warning.code, "time_zone_unknown");
+            }
             (found, _) => panic!("{cell} in {zone}: {found:?}"),
         }
     }

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use super::expression::{InputRow, RowScope, compared_literals};
-use super::number_uses::NumberUses;
+use super::number_uses::{NumberUses, Shown, Unit};
 use super::numbers::NumberReader;
-use super::units;
+use super::{notation, units};
 
 /// For one formula. Each is compared with every row.
 const MAX_CURRENCIES: usize = 16;
@@ -49,16 +51,57 @@ impl Literals {
 pub(super) struct Currencies {
     /// Those in which the column's own text shows a number.
     shown: BTreeSet<String>,
+    /// The units in which it shows each cell that it does not convert.
+    cells: Vec<(usize, Shown)>,
+    /// Whether the template needs the unit of its result.
+    keeps_unit: bool,
     /// Each with the name of its first row.
     written: BTreeMap<String, String>,
 }
 
 impl Currencies {
-    pub(super) fn of(text: &str) -> Self {
+    pub(super) fn of(text: &str, scope: &RowScope, keeps_unit: bool) -> Self {
+        let uses = NumberUses::of_column(text);
+        let cells = uses.values.into_iter().filter_map(|(path, shown)| {
+            let name = path.strip_prefix("values.")?;
+            let column = scope.find(name.strip_prefix("row.").unwrap_or(name))?;
+            (scope.read_as_numbers.contains(&column) && !shown.has(&Unit::Converted))
+                .then_some((column, shown))
+        });
         Self {
-            shown: NumberUses::literal_currencies(text),
+            shown: uses.currencies,
+            cells: cells.collect(),
+            keeps_unit,
             written: BTreeMap::new(),
         }
+    }
+
+    /// Whether the column shows an amount of `row` in another currency, without converting it.
+    pub(super) fn relabels(&self, row: InputRow<'_>, scope: &RowScope) -> bool {
+        let currency = |unit: &Unit| match unit {
+            Unit::CurrencyVariable(name) | Unit::CurrencyField(name) => row.text(scope.find(name)?),
+            _ => None,
+        };
+        self.cells.iter().any(|(column, shown)| {
+            let written = row.text(*column).and_then(units::of);
+            written.is_some_and(|written| written != "%" && shown.contradicts(written, currency))
+        })
+    }
+
+    /// Gives a `result` such as that of `cost|round` the unit of its cell, and returns whether it did.
+    pub(super) fn restore_unit(&self, result: &mut Value, row: InputRow<'_>) -> bool {
+        if !self.keeps_unit || !result.is_number() {
+            return false;
+        }
+        let mut sources = self
+            .cells
+            .iter()
+            .filter(|(_, shown)| shown.has(&Unit::Result));
+        let unit = sources.find_map(|(column, _)| units::of(row.text(*column)?));
+        if let Some(unit) = unit {
+            *result = notation::with_unit(result, unit);
+        }
+        unit.is_some()
     }
 
     pub(super) fn observe(&mut self, amount: &str, row_name: impl Fn() -> String) {
@@ -84,7 +127,7 @@ impl Currencies {
                 !self
                     .shown
                     .iter()
-                    .any(|shown| units::agree(written, &shown.to_ascii_uppercase()))
+                    .any(|shown| units::may_show(written, shown))
             }
         };
         let (_, row) = self.written.iter().find(|(written, _)| differs(written))?;

@@ -9,14 +9,19 @@ use serde_json::Value;
 
 use super::budget::Budget;
 use super::expression::{
-    Calendar, Context, Direction, Expression, InputRow, NULL_OPERAND, Notation, Purpose, RowScope,
-    RowValues, headers_named, printed, sorted_rows, to_json,
+    Calendar, Context, Expression, InputRow, NULL_OPERAND, Notation, Order, Purpose, RowScope,
+    RowValues, SortKey, headers_named, printed, sorted_rows, to_json,
 };
 use super::fields::violation;
 use super::formula_lints::{Currencies, Literals};
+use super::groups::first_groups;
+use super::item_columns::canonical;
+use super::mapping::RowOptions;
 use super::marks::Marks;
-use super::numbers::NumberReader;
-use super::placeholders::{Part, parts, unbraced};
+use super::numbers::{CURRENCY_MISMATCH, NumberReader};
+use super::order_keys::{self, MAX_KEYS};
+use super::placeholders::{Part, check_whitespace_control, parts, unbraced};
+use super::slips::unindexed;
 use super::unused::OTHER_CURRENCY;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode};
 
@@ -28,7 +33,7 @@ const MAX_BYTES: usize = 16 << 10;
 const GAP: &str = "an empty cell leaves a gap in the text; write a part like {{ beds ~ ' beds' if beds }}, or exclude such rows with where";
 const NEAR_MISS: &str = "a cell differs from a text in where only in spaces or letter case, and counts as unequal; write a test like status|trim|lower == 'active'";
 const DOUBTFUL_NUMBER: &str = "a number such as 1,299 or 1.299 is ambiguous, and is read by the file's delimiter or the template's locale";
-const DOUBTFUL_DATE: &str = "dates or durations are ordered as text, or a time zone's name is doubtful; compare with an ISO date such as '2026-03-05', or with seconds";
+const DOUBTFUL_ZONE: &str = "the name of a time zone is ignored, or may be misread; write a date with an offset, as in 2026-07-01T14:30+01:00";
 
 /// The fuel that the expressions of tables have used, and its limit.
 #[derive(Debug, Clone, Copy)]
@@ -74,10 +79,18 @@ pub(super) enum Verdict {
 pub(super) struct Formulas {
     pub(super) scope: RowScope,
     condition: Option<Formula>,
-    order: Option<(Formula, Direction)>,
-    pub(super) limit: Option<usize>,
-    /// The sort key of the last row. `None`: its selection or its order is unknown.
-    key: Option<Value>,
+    order: Vec<(Formula, SortKey)>,
+    limit: Option<usize>,
+    /// The column of `group_by`, if the input has it.
+    pub(super) group_column: Option<usize>,
+    /// The sort keys of the last row. `None`: its selection or its order is unknown.
+    key: Option<Vec<Value>>,
+    /// The order of day and month, by the canonical name of each variable that states one.
+    date_orders: BTreeMap<String, Order>,
+    /// The paths of the numbers whose unit matters to the template.
+    numbers_with_units: BTreeSet<String>,
+    allows_other_currency: bool,
+    allows_unknown_zone: bool,
     /// By their index among the mapped headers.
     columns: BTreeMap<usize, Formula>,
     /// By the same index.
@@ -103,9 +116,14 @@ impl Formulas {
         Self {
             scope,
             condition: None,
-            order: None,
+            order: Vec::new(),
             limit: None,
+            group_column: None,
             key: None,
+            date_orders: reader.date_orders(),
+            numbers_with_units: reader.numbers_with_units(),
+            allows_other_currency: reader.template.allows(WarningCode::CurrencyMismatch),
+            allows_unknown_zone: reader.template.allows(WarningCode::TimeZoneUnknown),
             columns: BTreeMap::new(),
             currencies: BTreeMap::new(),
             literals: Literals::default(),
@@ -118,6 +136,7 @@ impl Formulas {
             notation: Arc::new(Notation {
                 columns: BTreeMap::new(),
                 locale_mark: reader.locale_mark(),
+                allows_formula_errors: reader.template.allows(WarningCode::FormulaError),
             }),
             budget: Budget::TABLES,
             lints: BTreeMap::new(),
@@ -130,46 +149,73 @@ impl Formulas {
 
     /// Whether [`Self::ranked`] changes the selection.
     pub(super) fn ranks(&self) -> bool {
-        self.order.is_some() || self.limit.is_some()
+        !self.order.is_empty() || self.limit.is_some()
     }
 
-    pub(super) fn set_order(
-        &mut self,
-        source: &str,
-        direction: Direction,
-    ) -> Result<(), Violation> {
-        let pieces = vec![self.compile(source, source, ORDER_BY, Purpose::Scalar)?];
-        self.order = Some((self.formula(ORDER_BY, ORDER_BY, pieces), direction));
+    /// Takes `order_by` and `limit` from `options`.
+    pub(super) fn set_ranking(&mut self, options: &RowOptions) -> Result<(), Violation> {
+        self.limit = options.limit;
+        self.group_column = options
+            .group_by
+            .as_ref()
+            .and_then(|name| self.scope.find(name));
+        let Some(text) = &options.order_by else {
+            return Ok(());
+        };
+        let keys = order_keys::keys(text, |key| self.scope.is_header(key));
+        if keys.len() > MAX_KEYS {
+            let message = format!("it exceeds the limit of {MAX_KEYS} keys");
+            return Err(violation(ORDER_BY, ViolationCode::LimitExceeded, message));
+        }
+        for (key, direction) in keys {
+            let column = self.scope.find(key);
+            let source =
+                column.map_or_else(|| key.to_owned(), |_| format!("row[{}]", Value::from(key)));
+            let pieces = vec![self.compile(&source, &source, ORDER_BY, Purpose::Scalar)?];
+            let mapped = options.columns.iter();
+            let mapped =
+                mapped.filter(|(_, header)| column.is_some() && self.scope.find(header) == column);
+            let mut names = mapped.map(|(name, _)| name.as_str()).chain([key]);
+            let order = names.find_map(|name| self.date_orders.get(&canonical(name)).copied());
+            let formula = self.formula(ORDER_BY, ORDER_BY, pieces);
+            self.order.push((formula, SortKey { direction, order }));
+        }
         Ok(())
     }
 
-    /// The sort key of the row that was just run, if it has one.
-    pub(super) fn take_key(&mut self) -> Option<Value> {
+    /// The sort keys of the row that was just run, if it has them.
+    pub(super) fn take_key(&mut self) -> Option<Vec<Value>> {
         self.key.take()
     }
 
-    /// The indices of the rows that `limit` keeps, in order. Those without a key follow, so that their errors are reported.
-    pub(super) fn ranked(&self, keys: Vec<Option<Value>>) -> Result<Vec<usize>, Vec<Violation>> {
-        let (known, unknown): (Vec<usize>, Vec<usize>) =
+    /// The indices of the rows that `limit` keeps, in order. Those without keys follow, so that their errors are reported.
+    /// `group_of` gives a row's cell for `group_by`.
+    pub(super) fn ranked(
+        &self,
+        keys: &[Option<Vec<Value>>],
+        group_of: impl Fn(usize) -> Option<String>,
+    ) -> Result<Vec<usize>, Vec<Violation>> {
+        let (mut kept, unknown): (Vec<usize>, Vec<usize>) =
             (0..keys.len()).partition(|index| keys[*index].is_some());
-        let mut kept = match &self.order {
-            Some((_, direction)) => {
-                let keys = Vec::from_iter(keys.into_iter().flatten());
-                let marks = self.new_marks();
-                let order = sorted_rows(
-                    &keys,
-                    *direction,
-                    marks,
-                    self.notation.locale_mark,
-                    Arc::clone(&self.calendar),
-                );
-                let order = order
-                    .map_err(|message| vec![violation(ORDER_BY, ViolationCode::Type, message)])?;
-                order.into_iter().map(|position| known[position]).collect()
-            }
-            None => known,
-        };
-        kept.truncate(self.limit.unwrap_or(usize::MAX));
+        // Each sort is stable, so the first key comes last.
+        for (position, (_, sort_key)) in self.order.iter().enumerate().rev() {
+            let column = kept
+                .iter()
+                .filter_map(|index| keys[*index].as_ref()?.get(position));
+            let marks = self.new_marks();
+            let order = sorted_rows(
+                &Vec::from_iter(column),
+                *sort_key,
+                marks,
+                self.notation.locale_mark,
+                &self.calendar,
+            )
+            .map_err(|message| vec![violation(ORDER_BY, ViolationCode::Type, message)])?;
+            kept = order.into_iter().map(|rank| kept[rank]).collect();
+        }
+        if let Some(limit) = self.limit {
+            kept = first_groups(kept, limit, group_of);
+        }
         kept.extend(unknown);
         Ok(kept)
     }
@@ -207,7 +253,9 @@ impl Formulas {
         }
         self.columns
             .insert(index, self.formula(path, target, pieces));
-        self.currencies.insert(index, Currencies::of(text));
+        let keeps_unit = self.numbers_with_units.contains(&unindexed(target));
+        self.currencies
+            .insert(index, Currencies::of(text, &self.scope, keeps_unit));
         Ok(())
     }
 
@@ -239,6 +287,8 @@ impl Formulas {
                 format!("columns and where exceed the limit of {MAX_PLACEHOLDERS} expressions");
             return Err(violation(path, ViolationCode::LimitExceeded, message));
         }
+        check_whitespace_control(text, source)
+            .map_err(|message| violation(path, ViolationCode::Type, message))?;
         let compiled =
             Expression::compile_for_row(source, purpose, &mut self.scope, &self.calendar);
         let expression = compiled.map_err(|(offset, mut error)| {
@@ -292,8 +342,7 @@ impl Formulas {
         let context = Context::of_row(Arc::clone(&values), Arc::clone(&self.calendar));
         let condition = self.condition.iter().map(|formula| (None, formula));
         let order = self.order.iter().map(|(formula, _)| (None, formula));
-        // It is null without `order_by`.
-        let mut key = Value::Null;
+        let mut key = Vec::new();
         let columns = self
             .columns
             .iter()
@@ -311,7 +360,8 @@ impl Formulas {
                 |own| Context::of_row(own, Arc::clone(&self.calendar)),
             );
             let values = own.as_ref().unwrap_or(&values);
-            let result = formula.evaluate(&context, &mut fuel.used, &mut self.budget, &mut lints);
+            let mut result =
+                formula.evaluate(&context, &mut fuel.used, &mut self.budget, &mut lints);
             check_limits(&formula.path, *fuel, self.budget)?;
             lints.extend(
                 values
@@ -319,18 +369,35 @@ impl Formulas {
                     .swap(false, Ordering::Relaxed)
                     .then_some(DOUBTFUL_NUMBER),
             );
-            // Its own message quotes cells, and those of an excluded row must not be stored.
-            lints.extend(self.calendar.lint.take().map(|_| DOUBTFUL_DATE));
+            let failure =
+                |code, message| violation(&formula.target, ViolationCode::Failure(code), message);
+            match self.calendar.take_finding() {
+                Some((code, message)) if !self.allows_unknown_zone => {
+                    result = Err(failure(code, message));
+                }
+                // Its own message quotes cells, and those of an excluded row must not be stored.
+                Some(_) => lints.push(DOUBTFUL_ZONE),
+                None => {}
+            }
             if formula.path == WHERE && self.literals.is_near_miss(row) {
                 lints.push(NEAR_MISS);
             }
             if let Some(currencies) = index.and_then(|index| self.currencies.get_mut(&index)) {
-                let numbers = formula
-                    .columns
-                    .iter()
-                    .filter(|column| self.scope.read_as_numbers.contains(column));
-                for amount in numbers.filter_map(|column| row.text(*column)) {
-                    currencies.observe(amount, &row_name);
+                if !self.allows_other_currency && currencies.relabels(row, &self.scope) {
+                    result = Err(failure(
+                        WarningCode::CurrencyMismatch,
+                        CURRENCY_MISMATCH.to_owned(),
+                    ));
+                } else if let Ok(value) = &mut result
+                    && !currencies.restore_unit(value, row)
+                {
+                    let numbers = formula
+                        .columns
+                        .iter()
+                        .filter(|column| self.scope.read_as_numbers.contains(column));
+                    for amount in numbers.filter_map(|column| row.text(*column)) {
+                        currencies.observe(amount, &row_name);
+                    }
                 }
             }
             for lint in lints {
@@ -357,7 +424,7 @@ impl Formulas {
                     return Ok(Verdict::Invalid(error));
                 }
                 (Ok(value), Some(index)) => results.push((index, value)),
-                (Ok(value), None) if formula.path == ORDER_BY => key = value,
+                (Ok(value), None) if formula.path == ORDER_BY => key.push(value),
                 (Ok(Value::Bool(true)), None) => {}
                 (Ok(_), None) => return Ok(Verdict::Excluded),
             }

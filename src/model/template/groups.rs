@@ -10,8 +10,9 @@ use super::csv_rows::Layout;
 use super::fields::{unknown, violation, wrong_type};
 use super::item_columns::{FieldNames, ItemColumns, canonical};
 use super::json_selection::Findings;
+use super::notation::{as_key, without_formula};
 use super::table::{check_count, check_width};
-use super::variables::Variables;
+use super::variables::{Kind, Variables};
 use super::{InvalidRows, Packed, Row, Values};
 use crate::composition::{Violation, ViolationCode, item, member};
 
@@ -52,6 +53,34 @@ pub(super) fn key_column(headers: &[String], group_by: &str) -> Result<usize, Ve
         })
 }
 
+/// What the cells of one group share.
+fn identity(cell: &str) -> String {
+    as_key(without_formula(cell)).into_owned()
+}
+
+/// The value of a JSON row for `group_by`, as a cell.
+pub(super) fn group_key(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// The `rows` of the first `limit` groups. A row for which `group_of` gives no cell is a group by itself.
+pub(super) fn first_groups(
+    mut rows: Vec<usize>,
+    limit: usize,
+    group_of: impl Fn(usize) -> Option<String>,
+) -> Vec<usize> {
+    let mut kept = BTreeSet::new();
+    rows.retain(|row| {
+        let group = group_of(*row).map(|cell| identity(&cell)).ok_or(*row);
+        kept.contains(&group) || kept.len() < limit && kept.insert(group)
+    });
+    rows
+}
+
 /// The group of each input row, numbered in order of first appearance. The rows without a key are one invalid group.
 pub(super) fn number_groups(
     keys: impl Iterator<Item = String>,
@@ -62,7 +91,7 @@ pub(super) fn number_groups(
     let mut groups = Vec::new();
     for (index, key) in keys.enumerate() {
         let next = known.len();
-        let group = *known.entry(key.trim().to_owned()).or_insert(next);
+        let group = *known.entry(identity(&key)).or_insert(next);
         if key.trim().is_empty() {
             let message = format!("{} has no value in the group_by column", row_name(index));
             invalid.add(group, [violation("rows", ViolationCode::Required, message)]);
@@ -77,6 +106,19 @@ pub(super) fn number_groups(
 fn is_blank(value: &Value) -> bool {
     value.as_str().is_some_and(|text| text.trim().is_empty())
         || value.as_array().is_some_and(Vec::is_empty)
+}
+
+/// Whether two values of a variable differ only in their notation.
+fn are_alike(kind: &Kind, values: [&Value; 2]) -> bool {
+    match (kind, values) {
+        (Kind::Number { .. }, _) => {
+            let [one, other] =
+                values.map(|value| kind.converted(value).as_ref().unwrap_or(value).as_f64());
+            one.is_some() && one == other
+        }
+        (_, [Value::String(one), Value::String(other)]) => as_key(one) == as_key(other),
+        _ => false,
+    }
 }
 
 /// Adds an input row to its group. Cells and keys that differ within the group are removed, unless they are variables.
@@ -102,6 +144,9 @@ pub(super) fn merge(
             };
             if group.values.get(name).is_none_or(is_blank) {
                 inherited.insert(name.clone(), value.clone());
+                continue;
+            }
+            if are_alike(&variable.kind, [&group.values[name], value]) {
                 continue;
             }
             let message =
@@ -146,7 +191,7 @@ pub(super) fn merge(
         common.truncate(cells.len());
         for (index, (common, cell)) in common.iter_mut().zip(cells).enumerate() {
             let is_inherited = cell.is_empty() && !columns.fields.contains_key(&index);
-            if *common != *cell && !is_inherited {
+            if *common != *cell && !is_inherited && as_key(common) != as_key(cell) {
                 common.clear();
             }
         }
@@ -205,11 +250,7 @@ pub(super) fn group_objects(
     let mut numbers = vec![0; rows.count()];
     if let Some(key) = key {
         columns.others.remove(&key);
-        let keys = rows.iter().map(|row| match &row[&headers[key]] {
-            Value::Null => String::new(),
-            Value::String(text) => text.clone(),
-            other => other.to_string(),
-        });
+        let keys = rows.iter().map(|row| group_key(&row[&headers[key]]));
         numbers = number_groups(keys, |index| findings.row_name(index), invalid)?;
     }
     let full_budget = *budget;

@@ -8,7 +8,7 @@ use super::blank_items::{is_blank_item, is_blank_or_false};
 use super::budget::Budget;
 use super::cells::{find, is_near, undecorated};
 use super::fields::{violation, wrong_type};
-use super::row_slips::{FORMULA_ERROR, is_formula_error};
+use super::formula_errors::{LIKE_FORMULA_ERROR, resembles_formula_error};
 use super::table::{check_count, check_width};
 use super::unused::{Extra, Unused, bits};
 use super::variables::{Kind, Variables};
@@ -61,7 +61,7 @@ impl<R: Default + Extend<Row>> ParsedRows<R> {
                         Warning::of(
                             format!("rows[{index}].{name}"),
                             WarningCode::SuspiciousValue,
-                            format!("first in rows[{index}]: {FORMULA_ERROR}"),
+                            format!("first in rows[{index}]: {LIKE_FORMULA_ERROR}"),
                         )
                     });
                 }
@@ -134,10 +134,10 @@ pub(super) fn json_lines(
     (rows.count() > 0).then_some(Ok(rows))
 }
 
-/// Whether a value, or a field of its items, is the error of a spreadsheet formula.
+/// Whether a value, or a field of its items, may be the error of a spreadsheet formula.
 fn has_formula_error(value: &Value) -> bool {
     match value {
-        Value::String(text) => is_formula_error(text.trim()),
+        Value::String(text) => resembles_formula_error(text.trim()),
         Value::Array(items) => items
             .iter()
             .filter_map(Value::as_object)

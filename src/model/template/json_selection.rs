@@ -11,7 +11,7 @@ use super::csv_rows::Layout;
 use super::expression::{InputRow, RowScope, Shape};
 use super::file_order::FileOrders;
 use super::formulas::{Fuel, Verdict};
-use super::groups::{check_input_rows, group_objects, keys_of};
+use super::groups::{check_input_rows, group_key, group_objects, key_column, keys_of};
 use super::item_columns::canonical;
 use super::mapping::{Mapped, steps};
 use super::marks::Marks;
@@ -194,7 +194,14 @@ impl TableReader<'_> {
         }
         findings.warnings.extend(self.formula_warnings(&formulas));
         if formulas.ranks() {
-            return Ok(findings.keep(&rows, &formulas.ranked(sort_keys)?));
+            // A name of `columns` may be that of `group_by`. An unknown one is reported later.
+            let group_by = self.options.group_by.as_ref();
+            let column = group_by.and_then(|name| key_column(&mapped.headers, name).ok());
+            let column = column.map(|column| &mapped.headers[column]);
+            let key = column.or(formulas.group_column.map(|column| &keys[column]));
+            let group_of = |index: usize| Some(group_key(&rows.get(index)[key?]));
+            let kept = formulas.ranked(&sort_keys, group_of)?;
+            return Ok(findings.keep(&rows, &kept));
         }
         Ok(rows)
     }

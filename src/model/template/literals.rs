@@ -9,8 +9,13 @@ use crate::composition::{Json, Warning, WarningCode, item, member};
 
 /// A counter keeps up to this many written decimals.
 const MAX_DECIMALS: usize = 2;
-/// Parts of the names of monospaced families, in which braces are code.
+/// Parts of the names of monospaced families, in which braces and tags are code.
 const MONOSPACED: [&str; 6] = ["mono", "code", "courier", "consol", "menlo", "monaco"];
+
+pub(super) fn is_monospaced(family: &str) -> bool {
+    let family = family.to_lowercase();
+    MONOSPACED.iter().any(|part| family.contains(part))
+}
 
 /// Finds the placeholders that are none, and the numbers in a wrong unit.
 pub(super) fn check(body: &Value, variables: Option<&Variables>) -> Vec<Warning> {
@@ -81,8 +86,7 @@ impl Literals<'_> {
             let Some(is_escaped) = found.next().map(|first| first && found.all(|next| next)) else {
                 continue;
             };
-            let family = family.to_lowercase();
-            let is_code = is_set_in_family && MONOSPACED.iter().any(|part| family.contains(part));
+            let is_code = is_set_in_family && is_monospaced(family);
             let code = if is_visible && !is_escaped && !is_code {
                 WarningCode::PlaceholderUnfilled
             } else {

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::cells::{find, loose_target};
-use super::expression::{Direction, Purpose, headers_named};
+use super::expression::{Purpose, headers_named};
 use super::fields::{unknown, violation};
 use super::formulas::{Formulas, MAX_PLACEHOLDERS};
 use super::item_columns::{FieldNames, canonical};
+use super::order_keys;
 use super::placeholders::{Part, parts, unbraced};
 use super::slips::unindexed;
 use super::variables::{Kind, Variable, Variables};
@@ -30,9 +31,9 @@ pub struct RowOptions {
     pub columns: BTreeMap<String, String>,
     /// `where`: the expression that selects input rows.
     pub condition: Option<String>,
-    /// The column or expression that orders the selected rows. It may end with `asc` or `desc`.
+    /// The columns or expressions that order the selected rows, between commas. Each may end with `asc` or `desc`.
     pub order_by: Option<String>,
-    /// The number of those rows to keep.
+    /// The number of those rows to keep, or of their groups.
     pub limit: Option<usize>,
 }
 
@@ -67,17 +68,6 @@ impl RowOptions {
         self.condition.is_some() || self.order_by.is_some() || self.limit.is_some()
     }
 
-    /// The column or expression of `order_by`, and its direction.
-    fn order(&self) -> Option<(&str, Direction)> {
-        let text = self.order_by.as_deref()?.trim();
-        let (key, direction) = match text.rsplit_once(' ') {
-            Some((key, word)) if word.eq_ignore_ascii_case("desc") => (key, Direction::Descending),
-            Some((key, word)) if word.eq_ignore_ascii_case("asc") => (key, Direction::Ascending),
-            _ => (text, Direction::Ascending),
-        };
-        Some((unbraced(key.trim_end()), direction))
-    }
-
     /// The canonical form of all that may be the header of a column.
     pub(super) fn spellings(&self) -> BTreeSet<String> {
         let texts = self.columns.values().take(MAX_NAMES);
@@ -89,17 +79,22 @@ impl RowOptions {
                     Part::Placeholder(source) => Some(source),
                     _ => None,
                 });
+        let keys = || {
+            self.order_by
+                .iter()
+                .flat_map(|text| order_keys::candidates(text))
+        };
         let sources = self
             .condition
             .as_deref()
             .map(unbraced)
             .into_iter()
-            .chain(self.order().map(|(key, _)| key))
-            .chain(placeholders);
-        let named = sources.take(MAX_PLACEHOLDERS).flat_map(headers_named);
+            .chain(placeholders)
+            .take(MAX_PLACEHOLDERS);
+        let named = sources.chain(keys()).flat_map(headers_named);
         named
             .chain(texts.cloned())
-            .chain(self.order().map(|(key, _)| key.to_owned()))
+            .chain(keys().map(str::to_owned))
             .map(|name| canonical(&name))
             .collect()
     }
@@ -148,14 +143,7 @@ impl Mapped {
                 "must be at least 1",
             ));
         }
-        formulas.limit = options.limit;
-        if let Some((key, direction)) = options.order() {
-            let column = formulas
-                .scope
-                .find(key)
-                .map(|_| format!("row[{}]", Value::from(key)));
-            formulas.set_order(column.as_deref().unwrap_or(key), direction)?;
-        }
+        formulas.set_ranking(options)?;
         let is_json = formulas.scope.shapes.is_some();
         let scalar_of = |header: &str| {
             loose_target(variables, header)

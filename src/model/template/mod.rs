@@ -18,9 +18,12 @@ mod export_tests;
 mod expression;
 mod extremes;
 mod fields;
+#[cfg(test)]
+mod figure_tests;
 mod file_names;
 mod file_order;
 mod format;
+mod formula_errors;
 mod formula_lints;
 #[cfg(test)]
 mod formula_tests;
@@ -40,15 +43,19 @@ mod list_values;
 #[cfg(test)]
 mod literal_tests;
 mod literals;
+mod manifest;
 mod mapping;
 mod marks;
 mod masks;
 mod notation;
 mod number_uses;
 mod numbers;
+mod order_keys;
 mod origins;
 mod packed;
 mod placeholders;
+#[cfg(test)]
+mod ranking_tests;
 mod reading;
 mod record;
 mod row_slips;
@@ -87,11 +94,12 @@ pub use extremes::Extreme;
 pub use fields::Fields;
 pub use file_names::{FileName, number_duplicates};
 pub use invalid_rows::InvalidRows;
+pub use manifest::manifest_line;
 pub use mapping::{RowOptions, UnfilledFields};
 pub use packed::{BatchJson, Packed};
 pub use reading::{Reading, RowSource};
 pub use table::ParsedRows;
-pub use table::{Row, Table, manifest_line};
+pub use table::{Row, Table};
 pub use triage::{Refusal, Triage};
 pub use unused::row_index;
 pub use workbook::{
@@ -110,10 +118,19 @@ use self::shared_values::SharedValues;
 use self::variables::{Kind, Variables};
 use crate::composition::{
     Composition, Dialect, Json, Limits, Named, SCHEMA_FIELD, Violation, ViolationCode, Warning,
-    member, validate,
+    WarningCode, member, validate,
 };
 
 const MAX_VIOLATIONS: usize = 100;
+
+/// Adds a warning to a bounded list. The first failure with each code always has room.
+fn add_warning(warnings: &mut Vec<Warning>, warning: Warning) {
+    let is_new_failure =
+        || warning.failure_code().is_some() && warnings.iter().all(|one| one.code != warning.code);
+    if warnings.len() < MAX_VIOLATIONS || is_new_failure() {
+        warnings.push(warning);
+    }
+}
 
 /// Values by variable name.
 pub type Values = Map<String, Value>;
@@ -245,6 +262,15 @@ impl Template {
     /// Whether the request declares `variables`.
     pub fn has_variables(&self) -> bool {
         self.variables.is_some()
+    }
+
+    /// Whether the failure `code` is only a warning. This is for reading tables, which precedes the composition.
+    fn allows(&self, code: WarningCode) -> bool {
+        let body = self.body.value();
+        let mut allowed = body["allow"].as_array().into_iter().flatten();
+        // A table's formula errors are unreadable cells in every dialect.
+        let is_hosted = body["dialect"] == Dialect::Hosted.name();
+        allowed.any(|name| name == code.as_str()) || is_hosted && code != WarningCode::FormulaError
     }
 
     /// Expands it. Earlier objects in `values` take precedence, and all of them over the request's own.

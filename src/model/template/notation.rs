@@ -1,9 +1,12 @@
 //! Numbers, booleans and attachments as spreadsheets write them.
 
-use icu_normalizer::DecomposingNormalizerBorrowed;
+use std::borrow::Cow;
+
+use icu_locale_core::Locale;
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use serde_json::Value;
 
-use super::units;
+use super::{format, units};
 
 const TRUE: &str = "true t yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui verdadero sí si vero sì verdadeiro sim waar sant sand \
                     sann tosi prawda pravda igaz doğru истина да";
@@ -21,6 +24,40 @@ const MAX_OPTION_BYTES: usize = 256;
 pub(super) enum Mark {
     Point,
     Comma,
+}
+
+impl Mark {
+    pub(super) fn of_locale(locale: &Locale) -> Option<Self> {
+        let half = format::number(locale, 0.5, None).ok()?;
+        Some(if half.contains(',') {
+            Self::Comma
+        } else {
+            Self::Point
+        })
+    }
+}
+
+/// What a number's text says beyond its value and its currency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Written {
+    Plain,
+    /// `38%`, which is 38, but 0.38 for the filter `percent`.
+    Percent,
+    /// `19.90`, whose last zero stays beside a currency sign.
+    Cents,
+}
+
+impl Written {
+    pub(super) fn of(text: &str) -> Self {
+        if text.contains('%') {
+            return Self::Percent;
+        }
+        let digits = text.trim_end_matches(|character: char| !character.is_ascii_digit());
+        match digits.as_bytes() {
+            [.., b'0'..=b'9', b'.' | b',', b'0'..=b'9', b'0'] if !text.contains(':') => Self::Cents,
+            _ => Self::Plain,
+        }
+    }
 }
 
 pub(super) fn is_missing(cell: &str) -> bool {
@@ -76,9 +113,17 @@ fn is_ratio_as_time(ratio: &str, cell: &str) -> bool {
     }
 }
 
-/// The content of `="00501"`, the formula with which exports protect leading zeros.
-pub(super) fn text_formula(cell: &str) -> Option<&str> {
-    cell.strip_prefix("=\"")?.strip_suffix('"')
+/// The content of `="00501"`, the formula with which exports protect leading zeros, or else the cell.
+pub(super) fn without_formula(cell: &str) -> &str {
+    let content = cell
+        .strip_prefix("=\"")
+        .and_then(|rest| rest.strip_suffix('"'));
+    content.filter(|text| !text.contains('"')).unwrap_or(cell)
+}
+
+/// A text as keys are compared: without outer spaces, and in NFC.
+pub(super) fn as_key(text: &str) -> Cow<'_, str> {
+    ComposingNormalizerBorrowed::new_nfc().normalize(text.trim())
 }
 
 /// The URL in Airtable's `name.png (URL)`, or else the cell. `None`: it has several.
@@ -94,7 +139,7 @@ pub(super) fn attachment(cell: &str) -> Option<&str> {
 
 /// A number in Rust's syntax: without its unit and thousands separators.
 fn plain(cell: &str, mark: Mark) -> Option<String> {
-    let cell = text_formula(cell).unwrap_or(cell).trim();
+    let cell = without_formula(cell).trim();
     let Some((before, rest)) = cell.split_once('(') else {
         return unbracketed(cell, mark);
     };
@@ -209,6 +254,15 @@ pub(super) fn without_mark(number: f64) -> String {
         digits.trim_start_matches('0'),
         fraction.len()
     )
+}
+
+/// A number and its unit, as a text that reads the same in every file and locale.
+pub(super) fn with_unit(number: &Value, unit: &str) -> Value {
+    let mut digits = number.to_string();
+    if let Some(number) = number.as_f64().filter(|_| is_ambiguous(&digits)) {
+        digits = without_mark(number);
+    }
+    format!("{digits} {unit}").into()
 }
 
 /// The only decimal mark with which a cell is a number.

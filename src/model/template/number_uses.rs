@@ -2,18 +2,30 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use minijinja::machinery::ast::{BinOpKind, CallArg, Expr};
+use minijinja::machinery::ast::{BinOp, BinOpKind, CallArg, Expr, Filter};
 use serde_json::Value;
 
-use super::placeholders::{Part, parts, unbraced};
-use super::{definitions, expression, units};
+use super::expression::{keeps_ratio, string_literal};
+use super::notation::Written;
+use super::placeholders::{Part, parts_with_signs, sole_placeholder, unbraced};
+use super::slips::unindexed;
+use super::{Template, definitions, expression, units};
 
 /// For one variable. Each is compared with every row.
 const MAX_UNITS: usize = 16;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Unit {
+    /// The filter `percent` reads it, and takes `38%` for 0.38.
     Percent,
+    /// It must be a ratio, but `38%` would be 38: in `1 - x`, and through a name of `let` or `repeat`.
+    Ratio,
+    /// It is printed beside a currency sign, and keeps two written decimals.
+    Cents,
+    /// A branch of a condition scales it, which may convert its currency.
+    Converted,
+    /// It becomes the result of a computed column, in its own unit.
+    Result,
     /// A code or symbol.
     Currency(String),
     /// The currency is the value of this variable.
@@ -22,12 +34,69 @@ pub(super) enum Unit {
     CurrencyField(String),
 }
 
-/// By the paths of values, without list indices. Then the literal currencies of all expressions.
+/// The units of one value.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Shown(pub(super) BTreeSet<Unit>);
+
+impl Shown {
+    pub(super) fn has(&self, unit: &Unit) -> bool {
+        self.0.contains(unit)
+    }
+
+    /// Whether an amount in `written` is shown only in other currencies. `look_up` gives one that is not literal.
+    pub(super) fn contradicts<'a>(
+        &'a self,
+        written: &str,
+        look_up: impl Fn(&Unit) -> Option<&'a str>,
+    ) -> bool {
+        let currencies = self.0.iter().filter_map(|unit| match unit {
+            Unit::Currency(currency) => Some(Some(currency.as_str())),
+            Unit::CurrencyVariable(_) | Unit::CurrencyField(_) => Some(look_up(unit)),
+            _ => None,
+        });
+        let mut currencies = currencies.peekable();
+        currencies.peek().is_some()
+            && currencies.all(|shown| shown.is_some_and(|shown| !units::may_show(written, shown)))
+    }
+
+    /// Whether the number in a cell may give another result or failure than its text does.
+    pub(super) fn needs_text(&self, cell: &str) -> bool {
+        if self.0.is_empty() {
+            return false;
+        }
+        let is_needed = match Written::of(cell) {
+            Written::Percent => self.has(&Unit::Percent) || self.has(&Unit::Ratio),
+            Written::Cents => self.has(&Unit::Cents),
+            Written::Plain => false,
+        };
+        // The currency of a variable may be any other.
+        is_needed || units::of(cell).is_some_and(|unit| self.contradicts(unit, |_| Some("XXX")))
+    }
+}
+
 #[derive(Debug, Default)]
-pub(super) struct NumberUses(
-    pub(super) BTreeMap<String, BTreeSet<Unit>>,
-    BTreeSet<String>,
-);
+pub(super) struct NumberUses {
+    /// By the paths of values, without list indices.
+    pub(super) values: BTreeMap<String, Shown>,
+    /// The literal currencies of all expressions.
+    pub(super) currencies: BTreeSet<String>,
+    /// Whether a branch of `a if c else b` is being visited.
+    is_in_branch: bool,
+}
+
+impl Template {
+    pub(super) fn number_uses(&self) -> &NumberUses {
+        self.number_uses
+            .get_or_init(|| NumberUses::of(self.body.value()))
+    }
+
+    /// The units of the value at `path`.
+    pub(super) fn shown(&self, path: &str) -> &Shown {
+        static NONE: Shown = Shown(BTreeSet::new());
+        let values = &self.number_uses().values;
+        values.get(&unindexed(path)).unwrap_or(&NONE)
+    }
+}
 
 /// The names of `let` and `repeat` in scope, innermost last.
 #[derive(Default)]
@@ -66,17 +135,20 @@ impl Aliases {
 }
 
 impl NumberUses {
-    pub(super) fn of(template: &Value) -> Self {
+    fn of(template: &Value) -> Self {
         let mut uses = Self::default();
         uses.visit(template, &mut Aliases::default());
         uses
     }
 
-    /// The codes and symbols in which a text with placeholders shows any number.
-    pub(super) fn literal_currencies(text: &str) -> BTreeSet<String> {
+    /// Those of a computed column, whose values are the cells.
+    pub(super) fn of_column(text: &str) -> Self {
         let mut uses = Self::default();
-        uses.visit_text(text, &Aliases::default());
-        uses.1
+        match sole_placeholder(text).map(expression::parse) {
+            Some(Ok(expr)) => uses.visit_expr(&expr, Some(&Unit::Result), &Aliases::default()),
+            _ => uses.visit_text(text, &Aliases::default()),
+        }
+        uses
     }
 
     fn visit(&mut self, value: &Value, aliases: &mut Aliases) {
@@ -91,7 +163,8 @@ impl NumberUses {
     fn visit_object(&mut self, object: &Value, aliases: &mut Aliases) {
         let outer = aliases.0.len();
         let repeat = &object["repeat"];
-        if let Some((alias, over)) = repeat["as"].as_str().zip(repeat["over"].as_str()) {
+        let repeat = repeat["as"].as_str().zip(repeat["over"].as_str());
+        if let Some((alias, over)) = repeat {
             aliases.push(alias, unbraced(over));
         }
         let definitions = object
@@ -104,43 +177,41 @@ impl NumberUses {
         for (_, field) in object.as_object().into_iter().flatten() {
             self.visit(field, aliases);
         }
-        // A name has collected units like a variable, and passes them on to its expression.
         for definition in definitions.iter().rev() {
-            let units = self.0.remove(&format!("values.{}", definition.name));
-            if let Ok(expr) = expression::parse(&definition.source) {
-                for unit in units.iter().flatten().map(Some).chain([None]) {
-                    self.visit_expr(&expr, unit, aliases);
-                }
-            }
+            self.visit_name(&definition.name, &definition.source, aliases);
+        }
+        if let Some((alias, over)) = repeat {
+            self.visit_name(alias, unbraced(over), aliases);
         }
         aliases.0.truncate(outer);
     }
 
+    /// A name has collected units like a variable, and passes them on to its expression. Its value is a plain number.
+    fn visit_name(&mut self, name: &str, source: &str, aliases: &Aliases) {
+        let shown = self.values.remove(&format!("values.{name}"));
+        let Ok(expr) = expression::parse(source) else {
+            return;
+        };
+        self.visit_expr(&expr, None, aliases);
+        for unit in shown.unwrap_or_default().0 {
+            match unit {
+                Unit::Cents => {}
+                Unit::Percent => self.visit_expr(&expr, Some(&Unit::Ratio), aliases),
+                _ => self.visit_expr(&expr, Some(&unit), aliases),
+            }
+        }
+    }
+
     fn visit_text(&mut self, text: &str, aliases: &Aliases) {
-        let is_symbol = |character: &char| units::is_symbol(*character);
-        let mut before = None;
-        let mut parts = parts(text).peekable();
-        while let Some(part) = parts.next() {
-            match part {
-                Part::Literal(literal) => {
-                    before = literal.trim_end().chars().next_back().filter(is_symbol);
+        for (part, sign) in parts_with_signs(text) {
+            if let Part::Placeholder(source) = part
+                && let Ok(expr) = expression::parse(source)
+            {
+                let unit = sign.map(|sign| Unit::Currency(sign.to_owned()));
+                self.visit_expr(&expr, unit.as_ref(), aliases);
+                if unit.is_some() && matches!(expr, Expr::Var(_) | Expr::GetAttr(_)) {
+                    self.visit_expr(&expr, Some(&Unit::Cents), aliases);
                 }
-                Part::Placeholder(source) => {
-                    let after = match parts.peek() {
-                        Some(Part::Literal(literal)) => {
-                            literal.trim_start().chars().next().filter(is_symbol)
-                        }
-                        _ => None,
-                    };
-                    let unit = before
-                        .take()
-                        .or(after)
-                        .map(|symbol| Unit::Currency(symbol.into()));
-                    if let Ok(expr) = expression::parse(source) {
-                        self.visit_expr(&expr, unit.as_ref(), aliases);
-                    }
-                }
-                Part::Unclosed => {}
             }
         }
     }
@@ -148,57 +219,93 @@ impl NumberUses {
     /// The result of `expr` is shown in `unit`.
     fn visit_expr(&mut self, expr: &Expr<'_>, unit: Option<&Unit>, aliases: &Aliases) {
         if let Some(Unit::Currency(currency)) = unit
-            && self.1.len() < MAX_UNITS
+            && self.currencies.len() < MAX_UNITS
         {
-            self.1.insert(currency.clone());
+            self.currencies.insert(currency.clone());
         }
         match expr {
             Expr::Var(variable) => self.add(format!("values.{}", variable.id), unit),
-            Expr::GetAttr(field) => {
-                if let Some(list) = aliases.list_of(&field.expr) {
-                    self.add(format!("{list}.{}", field.name), unit);
+            Expr::GetAttr(field) => self.add_field(&field.expr, field.name, unit, aliases),
+            Expr::GetItem(access) => match string_literal(&access.subscript_expr) {
+                Some(name) => self.add_field(&access.expr, name, unit, aliases),
+                None => self.visit_expr(&access.expr, unit, aliases),
+            },
+            Expr::Slice(slice) => self.visit_expr(&slice.expr, unit, aliases),
+            Expr::List(list) => {
+                for item in &list.items {
+                    self.visit_expr(item, unit, aliases);
                 }
             }
-            Expr::Filter(filter) => {
-                let unit = match filter.name {
-                    "percent" => Some(Unit::Percent),
-                    "currency" => currency(&filter.args),
-                    _ => unit.cloned(),
-                };
-                if let Some(input) = &filter.expr {
-                    self.visit_expr(input, unit.as_ref(), aliases);
-                }
-            }
+            Expr::Filter(filter) => self.visit_filter(filter, unit, aliases),
             Expr::IfExpr(choice) => {
+                let outer = std::mem::replace(&mut self.is_in_branch, true);
                 self.visit_expr(&choice.true_expr, unit, aliases);
                 if let Some(other) = &choice.false_expr {
                     self.visit_expr(other, unit, aliases);
                 }
+                self.is_in_branch = outer;
             }
             Expr::UnaryOp(operation) => self.visit_expr(&operation.expr, unit, aliases),
-            Expr::BinOp(operation) => {
-                // A product or quotient may convert the unit, as `share / 100` does.
-                let keeps_unit = matches!(
-                    operation.op,
-                    BinOpKind::Add | BinOpKind::Sub | BinOpKind::ScOr
-                );
-                // `1 - discount` takes a fraction, as the filter does.
-                let is_factor = matches!(operation.op, BinOpKind::Add | BinOpKind::Sub)
-                    && matches!(&operation.left, Expr::Const(one) if one.value.as_i64() == Some(1));
-                if is_factor && let Expr::Var(_) | Expr::GetAttr(_) = &operation.right {
-                    self.visit_expr(&operation.right, Some(&Unit::Percent), aliases);
-                }
-                let unit = unit.filter(|_| keeps_unit);
-                self.visit_expr(&operation.left, unit, aliases);
-                self.visit_expr(&operation.right, unit, aliases);
-            }
+            Expr::BinOp(operation) => self.visit_operation(operation, unit, aliases),
             _ => {}
+        }
+    }
+
+    fn visit_filter(&mut self, filter: &Filter<'_>, unit: Option<&Unit>, aliases: &Aliases) {
+        let unit = match filter.name {
+            "percent" => Some(Unit::Percent),
+            "currency" => currency(&filter.args),
+            "length" | "plural" => None,
+            _ => unit.cloned(),
+        };
+        let Some(input) = &filter.expr else {
+            return;
+        };
+        self.visit_expr(input, unit.as_ref(), aliases);
+        for argument in &filter.args {
+            let (CallArg::Pos(argument) | CallArg::Kwarg(_, argument)) = argument else {
+                continue;
+            };
+            match (filter.name, string_literal(argument)) {
+                ("map" | "sum", Some(name)) => self.add_field(input, name, unit.as_ref(), aliases),
+                ("default", _) => self.visit_expr(argument, unit.as_ref(), aliases),
+                _ => self.visit_expr(argument, None, aliases),
+            }
+        }
+    }
+
+    fn visit_operation(&mut self, operation: &BinOp<'_>, unit: Option<&Unit>, aliases: &Aliases) {
+        let is_sum = matches!(operation.op, BinOpKind::Add | BinOpKind::Sub);
+        // `1 - discount` takes a ratio.
+        if is_sum
+            && unit != Some(&Unit::Percent)
+            && matches!(&operation.left, Expr::Const(one) if one.value.as_i64() == Some(1))
+            && let Expr::Var(_) | Expr::GetAttr(_) = &operation.right
+        {
+            self.visit_expr(&operation.right, Some(&Unit::Ratio), aliases);
+        }
+        let unit = match (unit, operation.op) {
+            (Some(Unit::Percent | Unit::Ratio), _) => unit.filter(|_| keeps_ratio(operation)),
+            (_, BinOpKind::Add | BinOpKind::Sub | BinOpKind::ScOr) => unit,
+            // A product or quotient may convert the unit.
+            (Some(_), BinOpKind::Mul | BinOpKind::Div) if self.is_in_branch => {
+                Some(&Unit::Converted)
+            }
+            _ => None,
+        };
+        self.visit_expr(&operation.left, unit, aliases);
+        self.visit_expr(&operation.right, unit, aliases);
+    }
+
+    fn add_field(&mut self, owner: &Expr<'_>, name: &str, unit: Option<&Unit>, aliases: &Aliases) {
+        if let Some(list) = aliases.list_of(owner) {
+            self.add(format!("{list}.{name}"), unit);
         }
     }
 
     fn add(&mut self, path: String, unit: Option<&Unit>) {
         if let Some(unit) = unit {
-            let known = self.0.entry(path).or_default();
+            let Shown(known) = self.values.entry(path).or_default();
             if known.len() < MAX_UNITS {
                 known.insert(unit.clone());
             }

@@ -6,22 +6,26 @@ use icu_locale_core::Locale;
 use serde_json::Value;
 
 use super::cells::Column;
-use super::expression::Calendar;
+use super::expression::{Calendar, Order, parse_order};
 use super::format::{self, parse_locale};
-use super::notation::{self, Mark};
-use super::number_uses::{NumberUses, Unit};
+use super::item_columns::canonical;
+use super::notation::{self, Mark, Written};
+use super::number_uses::Unit;
 use super::placeholders::sole_placeholder;
 use super::record::Datum;
-use super::slips::unindexed;
 use super::unused::OTHER_CURRENCY;
-use super::variables::{Kind, Variables};
-use super::{MAX_VIOLATIONS, Row, Template, Values, units};
+use super::variables::{Kind, Variable, Variables};
+use super::{MAX_VIOLATIONS, Row, Template, Values, add_warning, units};
 use crate::composition::{Warning, WarningCode, item, member};
+
+pub(super) const CURRENCY_MISMATCH: &str = "the amount would be shown in another currency than its own; correct the currency, or convert the amount in columns";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Lint {
     OtherCurrency,
-    PercentTwice,
+    /// The amount may be converted, or be a percentage in some rows.
+    DoubtfulCurrency,
+    PercentAsRatio,
     ByLocale(Mark),
     AgainstLocale,
 }
@@ -29,9 +33,10 @@ enum Lint {
 impl Lint {
     fn warning(self, path: &str) -> Warning {
         let message = match self {
-            Self::OtherCurrency => OTHER_CURRENCY,
-            Self::PercentTwice => {
-                "a number such as 38% is read as 38, but the filter percent and `1 - x` need 0.38; divide it by 100 in the template"
+            Self::OtherCurrency => CURRENCY_MISMATCH,
+            Self::DoubtfulCurrency => OTHER_CURRENCY,
+            Self::PercentAsRatio => {
+                "a number such as 38% is 38 in `1 - x` and in a `let`, where the template needs 0.38; divide it by 100 there"
             }
             Self::ByLocale(Mark::Point) => {
                 "the number is ambiguous, and is read by the template's locale, in which a comma separates thousands and a point decimals"
@@ -43,10 +48,11 @@ impl Lint {
                 "the number is read with a decimal point, although the template's locale has a decimal comma; remove a thousands separator"
             }
         };
-        let code = if self == Self::OtherCurrency {
-            WarningCode::UnusedData
-        } else {
-            WarningCode::SuspiciousValue
+        let code = match self {
+            Self::OtherCurrency => WarningCode::CurrencyMismatch,
+            Self::DoubtfulCurrency => WarningCode::UnusedData,
+            Self::PercentAsRatio => WarningCode::UnitMistaken,
+            Self::ByLocale(_) | Self::AgainstLocale => WarningCode::SuspiciousValue,
         };
         Warning::of(path, code, message)
     }
@@ -101,24 +107,53 @@ impl NumberReader<'_> {
 
     /// The locale's decimal mark. `None`: the locale is invalid, or an expression computes it.
     pub(super) fn locale_mark(&self) -> Option<Mark> {
-        let half = format::number(&self.locale()?, 0.5, None).ok()?;
-        Some(if half.contains(',') {
-            Mark::Comma
-        } else {
-            Mark::Point
-        })
+        Mark::of_locale(&self.locale()?)
     }
 
-    fn uses(&self) -> &NumberUses {
-        let template = self.template;
-        template
-            .number_uses
-            .get_or_init(|| NumberUses::of(template.body.value()))
+    /// The order of each `date` variable and field that states one, by the canonical form of its names.
+    pub(super) fn date_orders(&self) -> BTreeMap<String, Order> {
+        let mut orders = BTreeMap::new();
+        for (_, variable) in self.scalars() {
+            let Kind::Date { order: Some(order) } = &variable.kind else {
+                continue;
+            };
+            let order =
+                sole_placeholder(order).map_or(Some(order.as_str()), |name| self.text(name));
+            if let Some(order) = order.and_then(|order| parse_order(order).ok()) {
+                let names = variable.aliases.iter().chain([&variable.name]);
+                orders.extend(names.map(|name| (canonical(name), order)));
+            }
+        }
+        orders
+    }
+
+    /// The paths of the numbers that the template shows in some unit.
+    pub(super) fn numbers_with_units(&self) -> BTreeSet<String> {
+        let numbers = self.scalars().filter(|(path, variable)| {
+            matches!(variable.kind, Kind::Number { .. }) && !self.template.shown(path).0.is_empty()
+        });
+        numbers.map(|(path, _)| path).collect()
+    }
+
+    /// The variables and the fields of their items, which a column can fill, each with its path.
+    fn scalars(&self) -> impl Iterator<Item = (String, &Variable)> {
+        let variables = self.template.variables.iter().flat_map(|all| all.0.iter());
+        variables.flat_map(|variable| {
+            let path = format!("values.{}", variable.name);
+            match &variable.kind {
+                Kind::List(fields) => {
+                    let fields = fields.0.iter();
+                    Vec::from_iter(fields.map(|field| (format!("{path}.{}", field.name), field)))
+                }
+                _ => vec![(path, variable)],
+            }
+        })
     }
 
     /// The values of the variables that name a currency. Warnings about units depend on them.
     pub(super) fn currencies(&self) -> Vec<Option<String>> {
-        let units = self.uses().0.values().flatten();
+        let values = self.template.number_uses().values.values();
+        let units = values.flat_map(|shown| &shown.0);
         let names: BTreeSet<&String> = units
             .filter_map(|unit| match unit {
                 Unit::CurrencyVariable(name) => Some(name),
@@ -131,30 +166,27 @@ impl NumberReader<'_> {
 
     /// Compares a `written` unit with those of the value at `path`. `field` looks up a field of its list item.
     fn unit_lint<'f>(
-        &self,
+        &'f self,
         written: &str,
         path: &str,
         field: impl Fn(&str) -> Option<&'f str>,
     ) -> Option<Lint> {
-        let shown = self.uses().0.get(&unindexed(path))?;
-        if written == "%" && shown.contains(&Unit::Percent) {
-            return Some(Lint::PercentTwice);
+        let shown = self.template.shown(path);
+        if written == "%" && shown.has(&Unit::Ratio) {
+            return Some(Lint::PercentAsRatio);
         }
-        let mut lint = None;
-        for unit in shown {
-            let currency = match unit {
-                Unit::Percent => continue,
-                Unit::Currency(currency) => currency.as_str(),
-                Unit::CurrencyVariable(name) => self.text(name)?,
-                Unit::CurrencyField(name) => field(name)?,
-            };
-            // The filter rejects a longer code.
-            if currency.len() > 8 || units::agree(written, &currency.trim().to_ascii_uppercase()) {
-                return None;
-            }
-            lint = Some(Lint::OtherCurrency);
+        let currency = |unit: &Unit| match unit {
+            Unit::CurrencyVariable(name) => self.text(name),
+            Unit::CurrencyField(name) => field(name),
+            _ => None,
+        };
+        if !shown.contradicts(written, currency) || written == "%" && shown.has(&Unit::Percent) {
+            None
+        } else if written == "%" || shown.has(&Unit::Converted) {
+            Some(Lint::DoubtfulCurrency)
+        } else {
+            Some(Lint::OtherCurrency)
         }
-        lint
     }
 
     /// Whether the value at `path` is shown in another currency than `written`. One that `has_column` varies, and is unknown.
@@ -164,9 +196,9 @@ impl NumberReader<'_> {
         path: &str,
         has_column: impl Fn(&str) -> bool,
     ) -> bool {
-        let mut shown = self.uses().0.get(&unindexed(path)).into_iter().flatten();
+        let mut shown = self.template.shown(path).0.iter();
         !shown.any(|unit| matches!(unit, Unit::CurrencyVariable(name) if has_column(name)))
-            && self.unit_lint(written, path, |_| None) == Some(Lint::OtherCurrency)
+            && self.unit_lint(written, path, |_| None).is_some()
     }
 
     /// Replacements for the values in `given` that only the locale makes numbers. Also warns about the other strings.
@@ -209,11 +241,7 @@ impl NumberReader<'_> {
         path: &str,
         warnings: &mut Vec<Warning>,
     ) -> Option<Value> {
-        let mut warn = |lint: Lint| {
-            if warnings.len() < MAX_VIOLATIONS {
-                warnings.push(lint.warning(path));
-            }
-        };
+        let mut warn = |lint: Lint| add_warning(warnings, lint.warning(path));
         let field = |name: &str| given.first()?.get(name)?.as_str();
         if let Some(lint) = units::of(text).and_then(|unit| self.unit_lint(unit, path, field)) {
             warn(lint);
@@ -225,7 +253,11 @@ impl NumberReader<'_> {
         // A point is decimal, as in JSON, unless a `%` or currency code shows that the number is formatted.
         if text.contains(',') || units::affix(text).is_some() {
             warn(Lint::ByLocale(mark));
-            return notation::number(text, mark);
+            let number = notation::number(text, mark)?;
+            return Some(match Written::of(text) {
+                Written::Percent => notation::with_unit(&number, "%"),
+                _ => number,
+            });
         }
         if mark == Mark::Comma {
             warn(Lint::AgainstLocale);
@@ -254,13 +286,11 @@ impl NumberReader<'_> {
     }
 }
 
-/// The same warnings for CSV, whose cells are numbers before expansion: each once for a column, with its first row.
+/// The warnings about decimal marks for CSV, whose cells are read before expansion: each once for a column, with its first row.
 pub(super) struct CellWarnings<'a> {
     template: &'a Template,
     shared: &'a Values,
     columns: &'a [Column<'a>],
-    /// The index of each column, by its path.
-    positions: BTreeMap<String, usize>,
     warnings: BTreeMap<(usize, Lint), Warning>,
 }
 
@@ -270,14 +300,10 @@ impl<'a> CellWarnings<'a> {
         shared: &'a Values,
         columns: &'a [Column<'a>],
     ) -> Self {
-        let positions = columns
-            .iter()
-            .map(|column| (column.target.path(), column.index));
         Self {
             template,
             shared,
             columns,
-            positions: positions.collect(),
             warnings: BTreeMap::new(),
         }
     }
@@ -287,7 +313,6 @@ impl<'a> CellWarnings<'a> {
             return;
         };
         let template = self.template;
-        let positions = &self.positions;
         let warnings = &mut self.warnings;
         let reader = NumberReader {
             template,
@@ -303,13 +328,6 @@ impl<'a> CellWarnings<'a> {
             ) {
                 continue;
             }
-            let field = |name: &str| {
-                let path = member(column.target.path().rsplit_once('.')?.0, name);
-                let cell = cells.get(*positions.get(&path)?)?;
-                (!cell.is_empty()).then_some(cell.as_str())
-            };
-            let of_unit = units::of(cell)
-                .and_then(|unit| reader.unit_lint(unit, &column.target.path(), field));
             let of_mark = if column.marks.is_guessed(cell) {
                 match (column.marks.of(cell.trim()), reader.locale_mark()) {
                     (None, Some(mark)) => Some(Lint::ByLocale(mark)),
@@ -322,19 +340,16 @@ impl<'a> CellWarnings<'a> {
             } else {
                 None
             };
-            for lint in of_unit.into_iter().chain(of_mark) {
-                if warnings.len() < MAX_VIOLATIONS {
-                    warnings.entry((column.index, lint)).or_insert_with(|| {
-                        let path = column
-                            .target
-                            .path()
-                            .replacen("values", &item("rows", index), 1);
-                        let mut warning = lint.warning(&path);
-                        warning.message =
-                            format!("first in file row {number}: {}", warning.message);
-                        warning
-                    });
-                }
+            if let Some(lint) = of_mark.filter(|_| warnings.len() < MAX_VIOLATIONS) {
+                warnings.entry((column.index, lint)).or_insert_with(|| {
+                    let path = column
+                        .target
+                        .path()
+                        .replacen("values", &item("rows", index), 1);
+                    let mut warning = lint.warning(&path);
+                    warning.message = format!("first in file row {number}: {}", warning.message);
+                    warning
+                });
             }
         }
     }

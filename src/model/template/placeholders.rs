@@ -7,6 +7,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use regex::Regex;
 
 use super::record::Datum;
+use super::units;
 use super::variables::Kind;
 use crate::composition::is_media_field;
 
@@ -56,6 +57,42 @@ pub(super) fn parts(mut text: &str) -> impl Iterator<Item = Part<'_>> {
         text = rest;
         Some(part)
     })
+}
+
+/// The same parts, each placeholder with the currency sign that stands beside it.
+pub(super) fn parts_with_signs(text: &str) -> impl Iterator<Item = (Part<'_>, Option<&str>)> {
+    let mut before = ("", false);
+    let mut has_placeholder = false;
+    let mut rest = parts(text).peekable();
+    let mut ahead = parts(text).skip(2);
+    std::iter::from_fn(move || {
+        let part = rest.next()?;
+        let after_next = ahead.next();
+        if let Part::Literal(literal) = part {
+            before = (literal, has_placeholder);
+            return Some((part, None));
+        }
+        has_placeholder = true;
+        let after = match rest.peek() {
+            Some(Part::Literal(literal)) => (*literal, after_next.is_some()),
+            _ => ("", false),
+        };
+        Some((part, units::beside(std::mem::take(&mut before), after)))
+    })
+}
+
+/// Rejects Jinja's `{{- v }}`, which would negate the value. `source` is the placeholder's content, and a slice of `text`.
+pub(super) fn check_whitespace_control(text: &str, source: &str) -> Result<(), &'static str> {
+    let has_lone_minus = source
+        .strip_prefix('-')
+        .is_some_and(|rest| rest.starts_with(char::is_whitespace));
+    let offset = source.as_ptr().addr() - text.as_ptr().addr();
+    if source.ends_with('-') || has_lone_minus && text[..offset].ends_with("{{") {
+        return Err(
+            "Jinja's {{- and -}} are not supported; remove the minus, or write {{ -value }} to negate",
+        );
+    }
+    Ok(())
 }
 
 /// Splits `text` at the first `}}` outside string literals.
@@ -178,10 +215,10 @@ impl Place {
             Datum::Null | Datum::List(_) => return Ok(()),
             Datum::Text(value) => Cow::Borrowed(&**value),
             Datum::Date(moment) => Cow::Borrowed(&*moment.written),
-            Datum::Number(number) if number.is_f64() => {
+            Datum::Number(number, _) if number.is_f64() => {
                 number.as_f64().unwrap_or_default().to_string().into()
             }
-            Datum::Number(number) => number.to_string().into(),
+            Datum::Number(number, _) => number.to_string().into(),
             Datum::Boolean(flag) => flag.to_string().into(),
         };
         let is_untrusted = matches!(kind, Kind::Text { .. } | Kind::Date { .. } | Kind::Color);

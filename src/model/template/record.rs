@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde_json::{Number, Value};
 
 use super::expression::Moment;
+use super::notation::Written;
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 
 /// The value of a variable, a field or an expression.
@@ -12,7 +13,7 @@ use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 pub(super) enum Datum {
     Null,
     Boolean(bool),
-    Number(Number),
+    Number(Number, Written),
     Text(Arc<str>),
     /// A `date` is accepted as text, and becomes this when an expansion has its locale and time zone.
     Date(Arc<Moment>),
@@ -24,7 +25,7 @@ impl Datum {
     pub(super) fn from_scalar(value: &Value) -> Self {
         match value {
             Value::Bool(flag) => Self::Boolean(*flag),
-            Value::Number(number) => Self::Number(number.clone()),
+            Value::Number(number) => Self::Number(number.clone(), Written::Plain),
             Value::String(text) => Self::Text(text.as_str().into()),
             _ => Self::Null,
         }
@@ -34,7 +35,7 @@ impl Datum {
     pub(super) fn to_scalar(&self) -> Option<Value> {
         match self {
             Self::Boolean(flag) => Some(Value::Bool(*flag)),
-            Self::Number(number) => Some(Value::Number(number.clone())),
+            Self::Number(number, _) => Some(Value::Number(number.clone())),
             Self::Text(text) => Some(Value::from(&**text)),
             Self::Date(moment) => Some(Value::from(&*moment.written)),
             Self::Null | Self::List(_) => None,
@@ -68,7 +69,7 @@ impl Datum {
         match (self, json) {
             (Self::Null, Value::Null) => true,
             (Self::Boolean(flag), Value::Bool(other)) => flag == other,
-            (Self::Number(number), Value::Number(other)) => number == other,
+            (Self::Number(number, _), Value::Number(other)) => number == other,
             (Self::Text(text), Value::String(other)) => **text == **other,
             (Self::Date(moment), Value::String(other)) => *moment.written == **other,
             (Self::List(items), Value::Array(others)) => {

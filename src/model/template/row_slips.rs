@@ -4,37 +4,17 @@ use std::collections::BTreeMap;
 
 use csv::StringRecord;
 
-use super::cells::{Column, is_rejected_error};
+use super::cells::Column;
+use super::formula_errors::{LIKE_FORMULA_ERROR, resembles_formula_error};
 use super::notation::{self, Mark};
-use super::slips::{PADDED, unindexed};
+use super::slips::PADDED;
 use super::summary_rows::is_total;
 use super::variables::Kind;
 use super::{MAX_VIOLATIONS, Template};
 use crate::composition::{Warning, WarningCode};
 
-/// Formula errors beyond those that are rejected, without their `#` and punctuation. Some are hashtags too.
-const FORMULA_ERRORS: &str = "Н/Д ЗНАЧ ССЫЛКА ДЕЛ/0 ИМЯ ЧИСЛО ПУСТО N/B WAARDE VERW DEEL/0 NAAM GETAL VALORE RIF NOMBRE DIV/0 NÚM NUM \
-                              NULO N/D ARG ADR DZIEL/0 NAZWA LICZBA SAKNAS VÄRDEFEL REFERENS DIVISION/0 NAMN I/T VÆRDI VERDI NAVN \
-                              PUUTTUU ARVO YOK DEĞER BAŞV HODNOTA ODKAZ HIÁNYZIK ÉRTÉK ÜBERLAUF GETTING_DATA ERROR";
-/// Those that count only with their `!`, because the words are common hashtags.
-const EXCLAIMED_ERRORS: &str = "#UNKNOWN! #FIELD! #BLOCKED! #CONNECT! #BUSY! #PYTHON! #EXTERNAL! #TIMEOUT! #UNBEKANNT! #FELD! #KALK!";
-pub(super) const FORMULA_ERROR: &str = "the cell looks like the error of a spreadsheet formula";
 /// Rows that are named for one finding in one column.
 const MAX_ROWS: usize = 10;
-
-pub(super) fn is_formula_error(cell: &str) -> bool {
-    let is_named = cell.strip_prefix('#').is_some_and(|name| {
-        is_rejected_error(cell)
-            || EXCLAIMED_ERRORS.split(' ').any(|error| error == cell)
-            || FORMULA_ERRORS
-                .split(' ')
-                .any(|error| error == name.trim_matches(['!', '?', '¡', '¿']))
-    });
-    let is_numbered = cell.split_once(':').is_some_and(|(word, code)| {
-        ["Err", "Fehler", "Ошибка"].contains(&word.trim_end()) && code.parse::<u16>().is_ok()
-    });
-    is_named || is_numbered || cell.len() >= 3 && cell.bytes().all(|byte| byte == b'#')
-}
 
 /// Whether reading the `raw` text of a record as `cells` has dropped quotes that were probably part of a cell.
 pub(super) fn drops_quotes(mut raw: &str, cells: &StringRecord, delimiter: u8) -> bool {
@@ -116,13 +96,10 @@ impl Sheet<'_> {
                     break;
                 };
                 let message = match column.target.variable.kind {
-                    Kind::Text { .. } if notation::text_formula(cell).is_some() => {
-                        "the cell is a formula of the form =\"…\", and is used with those characters"
-                    }
                     Kind::Text { .. } if !cell.is_empty() && cell.trim().is_empty() => {
                         "the cell has only spaces, so it is not empty for defaults and conditions"
                     }
-                    Kind::Text { .. } if is_formula_error(cell.trim()) => FORMULA_ERROR,
+                    Kind::Text { .. } if resembles_formula_error(cell.trim()) => LIKE_FORMULA_ERROR,
                     Kind::Number { .. }
                         if has_decimal_commas
                             && cell.contains('.')
@@ -144,7 +121,7 @@ impl Sheet<'_> {
                             .marks
                             .of(cell)
                             .is_some_and(|mark| notation::has_padding(cell, mark))
-                            && template.drawn.contains(&unindexed(&column.target.path())) =>
+                            && template.drops_zeros(cell, &column.target.path()) =>
                     {
                         PADDED
                     }

@@ -255,13 +255,8 @@ fn a_unit_that_the_template_contradicts_is_reported() {
         ("{{n|currency(code)}}", "5円|JPY", "¥5", ""),
         ("${{n}}", "€5|A", "$5", "another currency"),
         ("{{n}} €", "5 EUR|A", "5 €", ""),
-        ("{{n|percent}}", "38%|A", "3,800%", "divide it by 100"),
-        (
-            "{{'+' ~ n|abs|percent if n}}",
-            "1%|A",
-            "+100%",
-            "divide it by 100",
-        ),
+        ("{{n|percent}}", "38%|A", "38%", ""),
+        ("{{'+' ~ n|abs|percent if n}}", "1%|A", "+1%", ""),
         ("{{(n / 100)|percent}}", "38%|A", "38%", ""),
         ("{{80 * (1 - n)}}", "25%|A", "-1920", "divide it by 100"),
         ("{{80 * (1 - n / 100)}}", "25%|A", "60", ""),
@@ -272,9 +267,6 @@ fn a_unit_that_the_template_contradicts_is_reported() {
     let header = "bars.1.value|bars.1.short_label";
     check(&request, header, "€5|USD", "$5.00", "another currency");
     check(&request, header, "€5|EUR", "€5.00", "");
-    run(&card("{{n|currency(code)}}"), "n\n$1\n€2\n€3")
-        .unwrap()
-        .assert_warning("first in file row 3");
 }
 
 #[test]
@@ -424,7 +416,7 @@ fn headers_booleans_and_options_have_other_spellings() {
         "A",
         "",
     );
-    for cell in ["#UNKNOWN!", "#BUSY!", "#FIELD!"] {
+    for cell in ["#ERROR", "#SAKNAS", "####"] {
         check(&request, "customer_name", cell, cell, "formula");
     }
     run(&request, r##"{"customer_name": "#N/A"}"##)

@@ -476,7 +476,7 @@ fn lints_see_through_names_and_nested_repeats() {
         (
             "${{price}}",
             json!([{"v": "€5"}]),
-            "unused_data values.rows[0].cells[0].v",
+            "currency_mismatch values.rows[0].cells[0].v",
         ),
         (
             "{{price}}",

@@ -49,7 +49,7 @@ fn a_computed_column_keeps_the_currency_check() {
     for (cost, columns, warns) in [
         (
             "€1200",
-            json!({"label": "{{ cost|currency('USD', 0) }}"}),
+            json!({"label": "{{ (cost * 2)|currency('USD', 0) }}"}),
             true,
         ),
         ("€1200", json!({"label": "${{ row['cost'] * 2 }}"}), true),
@@ -224,7 +224,7 @@ fn rows_are_ordered_and_limited_after_where() {
     }
     for (rows, expected) in [
         ("name,n\nA,1\nB,2\nC,many", "\"many\""),
-        ("name,n\nA,1/2/2026\nB,3/4/2026", "ambiguous"),
+        ("name,n\nA,1/2/2026\nB,2/1/2026", "ambiguous"),
     ] {
         let error = &read(rows, &json!({"order_by": "n"})).unwrap_err()[0];
         assert!(

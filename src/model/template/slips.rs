@@ -4,9 +4,11 @@ use std::collections::HashSet;
 
 use serde_json::Value;
 
-use super::notation::{self, Mark};
+use super::formula_errors::{IS_FORMULA_ERROR, is_formula_error};
+use super::notation::{self, Mark, Written};
+use super::number_uses::Unit;
 use super::variables::{Kind, Variable, Variables};
-use super::{MAX_VIOLATIONS, Template, Values};
+use super::{Template, Values, add_warning};
 use crate::composition::{Warning, WarningCode, item, member};
 
 pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, format it, as in {{ price|number(2) }}, or make the variable a text";
@@ -102,9 +104,16 @@ impl Template {
             {
                 "the required text is empty; if that is intended, give the variable a default"
             }
+            (Kind::Text { .. }, Some(Value::String(text))) if is_formula_error(text.trim()) => {
+                let message =
+                    format!("the value {IS_FORMULA_ERROR}; correct that, or exclude the row");
+                return add_warning(
+                    warnings,
+                    Warning::of(path(), WarningCode::FormulaError, message),
+                );
+            }
             (Kind::Number { .. }, Some(Value::String(text)))
-                if notation::has_padding(text, Mark::Point)
-                    && self.drawn.contains(&unindexed(&path())) =>
+                if notation::has_padding(text, Mark::Point) && self.drops_zeros(text, &path()) =>
             {
                 PADDED
             }
@@ -122,8 +131,15 @@ impl Template {
             }
             _ => return,
         };
-        if warnings.len() < MAX_VIOLATIONS {
-            warnings.push(Warning::of(path(), WarningCode::SuspiciousValue, message));
-        }
+        add_warning(
+            warnings,
+            Warning::of(path(), WarningCode::SuspiciousValue, message),
+        );
+    }
+
+    /// Whether the number at `path`, whose `text` has leading or trailing zeros, is drawn without them.
+    pub(super) fn drops_zeros(&self, text: &str, path: &str) -> bool {
+        self.drawn.contains(&unindexed(path))
+            && !(Written::of(text) == Written::Cents && self.shown(path).has(&Unit::Cents))
     }
 }

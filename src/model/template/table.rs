@@ -17,8 +17,6 @@ use crate::composition::{Violation, ViolationCode, Warning, item};
 
 /// The cells of one row fit the memory of an expansion.
 const MAX_COLUMNS: usize = 500_000;
-/// A spreadsheet runs a cell that starts with one of these.
-const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
 
 /// The input of a batch.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -249,11 +247,6 @@ pub(super) fn result_columns(columns: &[String]) -> Vec<usize> {
     }
 }
 
-/// Text that looks escaped already is escaped too, so that reading a manifest restores every cell.
-pub(super) fn needs_apostrophe(text: &str) -> bool {
-    text.trim_start_matches('\'').starts_with(FORMULA_STARTS)
-}
-
 pub(super) fn check_width(columns: usize) -> Result<(), Vec<Violation>> {
     if columns <= MAX_COLUMNS {
         return Ok(());
@@ -279,70 +272,5 @@ pub(super) fn check_count(rows: usize) -> Result<(), Vec<Violation>> {
             ViolationCode::LimitExceeded,
             format!("a batch has at most {} rows", Table::MAX_ROWS),
         )]),
-    }
-}
-
-/// One line of RFC 4180 CSV. A cell that a spreadsheet would run as a formula gets a leading apostrophe.
-pub fn manifest_line(cells: impl IntoIterator<Item = Value>) -> Vec<u8> {
-    let escaped = cells.into_iter().map(|cell| match cell {
-        Value::Null => String::new(),
-        Value::String(text) if needs_apostrophe(&text) => {
-            format!("'{text}")
-        }
-        Value::String(text) => text,
-        other => other.to_string(),
-    });
-    let mut writer = csv::WriterBuilder::new()
-        .terminator(csv::Terminator::CRLF)
-        .from_writer(Vec::new());
-    writer
-        .write_record(escaped)
-        .expect("writing to memory cannot fail");
-    writer.into_inner().expect("writing to memory cannot fail")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::composition::Dialect;
-    use crate::template::Template;
-    use crate::template::tests::read_table;
-
-    #[test]
-    fn a_manifest_keeps_every_column_and_reads_back_as_its_input() {
-        let text = json!({"type": "text", "default": ""});
-        let variables = json!({"name": text, "render_date": text, "render_id": text, "change": {"type": "number"}});
-        let template = Template::new(json!({"variables": variables}), Dialect::Native).unwrap();
-        let read = |bytes: &[u8]| read_table(bytes, &template).unwrap().0;
-        let manifest = |table: &Table| {
-            let names = table
-                .cells(&Row::default())
-                .into_iter()
-                .map(|(name, _)| name.into());
-            let mut bytes = manifest_line(names.chain(Table::MANIFEST_COLUMNS.map(Value::from)));
-            for row in &table.rows {
-                let cells = table.cells(row).into_iter().map(|(_, cell)| cell);
-                bytes.extend(manifest_line(cells.chain(vec![json!("result"); 8])));
-            }
-            String::from_utf8(bytes).unwrap()
-        };
-        let header = "name,render_date,render_id,change,render_notes";
-        let input =
-            read(format!("{header},@x\n@bob,,7,-5,urgent,\n'=1,May,8,2,,'tis\n").as_bytes());
-        assert_eq!(input.rows[1].values["name"], "'=1");
-        let written = manifest(&input);
-        assert!(
-            written.starts_with(&format!("{header},'@x,render_row,")),
-            "{written}"
-        );
-        assert!(
-            written.contains("\n'@bob,,7,'-5,urgent,,result"),
-            "{written}"
-        );
-        let again = read(written.as_bytes());
-        for (row, original) in again.rows.iter().zip(&input.rows) {
-            assert_eq!(row.values, original.values);
-        }
-        assert_eq!(manifest(&again), written);
     }
 }

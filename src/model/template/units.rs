@@ -12,7 +12,10 @@ const CURRENCIES: &str = "USD$＄ EUR€ GBP£￡ JPY円¥￥ CNY元¥￥ INRRs.
     SYP£ SZL THB฿ TJS TMT TND TOP$ TRYTL₺ TTD$ TWD元$ TZS UAHгрн₴ UGX UYU$ UZS VES VND₫ VUV WST$ XAF XCD$ XCG XOF XPF YER﷼ ZAR ZMW ZWG";
 /// The symbols above that consist of letters. A longer one precedes its prefix.
 const ABBREVIATIONS: &str = "zł kr. kr Kč Ft lei Fr. Rp RM лв. лв TL руб. руб грн 円 元 원 Rs. Rs";
+/// The codes that are more often words in a text.
+const ENGLISH_CODES: &str = "ALL BOB CUP GEL MAD MOP PEN SOS TOP TRY";
 const CODE_BYTES: usize = 3;
+const MAX_SIGN_BYTES: usize = 8;
 
 pub(super) fn is_symbol(character: char) -> bool {
     CodePointMapData::<GeneralCategory>::new().get(character) == GeneralCategory::CurrencySymbol
@@ -31,7 +34,67 @@ fn symbols(code: &str) -> Option<&'static str> {
 /// Whether two codes or symbols can mean one currency.
 pub(super) fn agree(one: &str, other: &str) -> bool {
     let has_symbol = |code, symbol: &str| symbols(code).is_some_and(|known| known.contains(symbol));
-    one == other || has_symbol(one, other) || has_symbol(other, one)
+    let are_synonyms = |entry: &str| {
+        let known = &entry[CODE_BYTES..];
+        known.contains(one) && known.contains(other)
+    };
+    one == other
+        || has_symbol(one, other)
+        || has_symbol(other, one)
+        || CURRENCIES.split(' ').any(are_synonyms)
+}
+
+/// Whether an amount in `written` may be shown with `currency`, a symbol or the argument of the filter.
+pub(super) fn may_show(written: &str, currency: &str) -> bool {
+    let currency = currency.trim();
+    // The filter rejects a code of another length, and takes any case.
+    currency.is_empty()
+        || currency.len() > MAX_SIGN_BYTES
+        || agree(written, currency)
+        || agree(written, &currency.to_ascii_uppercase())
+}
+
+/// Whether a word or a character of a template's text is a currency's sign.
+fn is_sign(text: &str) -> bool {
+    let mut words = ABBREVIATIONS.split(' ');
+    text.len() <= MAX_SIGN_BYTES
+        && (text.starts_with(is_symbol)
+            || words.any(|word| word.trim_end_matches('.') == text)
+            || symbols(text).is_some() && !ENGLISH_CODES.split(' ').any(|code| code == text))
+}
+
+/// The currency sign at the end of the text `before` a number, or else at the start of the text `after` it. Each comes
+/// with whether another placeholder is at its far end, to which a sign may belong.
+pub(super) fn beside<'a>(before: (&'a str, bool), after: (&'a str, bool)) -> Option<&'a str> {
+    let is_space = |character: char| character.is_whitespace() && character != '\n';
+    let is_letter = |character: char| character.is_alphabetic();
+    let leading = || {
+        let (literal, follows_placeholder) = before;
+        let text = literal.trim_end_matches(is_space);
+        let word = text
+            .strip_suffix('.')
+            .filter(|word| word.ends_with(['r', 's']));
+        let text = word.unwrap_or(text);
+        let rest = text
+            .strip_suffix(is_symbol)
+            .unwrap_or_else(|| text.trim_end_matches(is_letter));
+        let owner = rest.trim_end();
+        let is_taken = owner.ends_with(char::is_numeric) || owner.is_empty() && follows_placeholder;
+        let sign = &text[rest.len()..];
+        (is_sign(sign) && (literal.ends_with(sign) || !is_taken)).then_some(sign)
+    };
+    let trailing = || {
+        let (literal, precedes_placeholder) = after;
+        let text = literal.trim_start_matches(is_space);
+        let rest = text
+            .strip_prefix(is_symbol)
+            .unwrap_or_else(|| text.trim_start_matches(is_letter));
+        let is_taken =
+            rest.starts_with(char::is_numeric) || rest.is_empty() && precedes_placeholder;
+        let sign = &text[..text.len() - rest.len()];
+        (is_sign(sign) && (literal.starts_with(sign) || !is_taken)).then_some(sign)
+    };
+    leading().or_else(trailing)
 }
 
 /// The `%`, currency code or abbreviation at either end of a number, unless a currency symbol contradicts it.

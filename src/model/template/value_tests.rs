@@ -62,7 +62,7 @@ fn cells_are_read_by_their_whole_column() {
             "logo",
             json!(["https://a.example/g"]),
         ),
-        ("City *\n=\"00501\"", "city", json!(["=\"00501\""])),
+        ("City *\n=\"00501\"", "city", json!(["00501"])),
         ("City *,city\nA,B", "city", json!(["B"])),
         (
             "{\"city\": \"A\"}\r\n\r\n{\"City\": \"B\", \"id\": 7}",
@@ -98,10 +98,9 @@ fn cells_are_read_by_their_whole_column() {
 #[test]
 fn doubtful_cells_are_reported_with_their_row() {
     for (row, expected) in [
-        ("=\"00501\"\t1", "formula of the form"),
+        ("=\"00501\"\t1", ""),
         (" \t1", "only spaces"),
-        ("#Н/Д\t1", "error of a"),
-        ("Err:502\t1", "error of a"),
+        ("#SAKNAS\t1", "error of a"),
         ("B\t12.500", "thousands separator"),
         ("B\t19,90", "zeros"),
         ("\"Hi\" she said\t1", "quotes"),

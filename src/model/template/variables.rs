@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::expression::parse_order;
 use super::fields::{Fields, unknown, violation, wrong_type};
+use super::notation::Written;
 use super::placeholders::sole_placeholder;
 use super::record::{Datum, Entry, Fallback, Record};
 use super::{Missing, notation};
@@ -402,6 +403,7 @@ impl Kind {
         path: &str,
         errors: &mut Vec<Violation>,
     ) -> Datum {
+        let text = value.as_str();
         let converted = self.converted(value);
         let value = converted.as_ref().unwrap_or(value);
         let range = |message: String| Some(violation(path, ViolationCode::Range, message));
@@ -485,7 +487,10 @@ impl Kind {
             (Self::List(_), _) => Some(wrong_type(path, "an array", value)),
             _ => Some(wrong_type(path, "a string", value)),
         });
-        Datum::from_scalar(value)
+        match (value, text) {
+            (Value::Number(number), Some(text)) => Datum::Number(number.clone(), Written::of(text)),
+            _ => Datum::from_scalar(value),
+        }
     }
 
     pub(super) fn sample(&self) -> Datum {

@@ -51,12 +51,16 @@ const LOOPS: [&str; 15] = [
 ];
 
 /// The codes of outputs that would be wrong, for which a request is rejected or a render fails.
-pub const WRONG_OUTPUT_CODES: [&str; 20] = [
+pub const WRONG_OUTPUT_CODES: [&str; 24] = [
     "speech_cut_off",
     "words_unspoken",
     "speech_truncated",
     "text_too_long",
     "text_empty",
+    "currency_mismatch",
+    "formula_error",
+    "html_drawn",
+    "time_zone_unknown",
     "placeholder_unfilled",
     "glyph_unavailable",
     "font_not_installed",

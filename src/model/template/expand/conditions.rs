@@ -19,7 +19,7 @@ impl Expansion<'_> {
                 let source = unbraced(text);
                 let Some(declared) = self.declared(source, self.bindings.as_deref()) else {
                     let path = path();
-                    self.lint_whitespace_control(text, source, &path);
+                    self.check_whitespace_control(text, source, &path)?;
                     return self.holds(source, &path);
                 };
                 Some(match declared.value {
@@ -71,7 +71,7 @@ impl Expansion<'_> {
             kind.accept(expected, Missing::Sample, path, &mut self.errors);
         }
         Some(match value {
-            Datum::Number(number) => number.as_f64() == expected.as_f64(),
+            Datum::Number(number, _) => number.as_f64() == expected.as_f64(),
             _ => value.equals(expected),
         })
     }

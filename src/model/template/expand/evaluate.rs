@@ -3,13 +3,15 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use minijinja::machinery::ast::Expr;
+
 use super::Expansion;
 use crate::composition::{Violation, ViolationCode};
-use crate::template::expression::{Context, Expression, Input, to_json};
+use crate::template::expression::{Context, Expression, Input, Item, parse, to_json};
 use crate::template::origins::{Copied, ValuePath};
 use crate::template::record::Datum;
 use crate::template::scope::{Provenance, Scope};
-use crate::template::variables::Kind;
+use crate::template::variables::{Kind, is_name};
 
 /// The memory of a template's cached expressions. Further ones are compiled at each use.
 const MAX_CACHE_BYTES: usize = 16 << 20;
@@ -67,7 +69,7 @@ impl Expansion<'_> {
             Ok(value) => Datum::from_scalar(&value),
             Err(_) if provenance.is_sampled => kind.sample(),
             // The condition may be what guards this expression.
-            Err(_) if self.is_dropping => Datum::Number(0.into()),
+            Err(_) if self.is_dropping => Datum::from_scalar(&0.into()),
             Err(error) => return self.fail(error, source, path),
         };
         Some(Computed {
@@ -75,6 +77,17 @@ impl Expansion<'_> {
             value,
             provenance,
         })
+    }
+
+    /// The value of the item's field that `source` reads, as in `rows[0].price`, with its notation.
+    pub(super) fn field_value(&mut self, source: &str, path: &str) -> Option<Datum> {
+        let (owner, field) = source.rsplit_once('.')?;
+        let is_field = is_name(field) && matches!(parse(source), Ok(Expr::GetAttr(_)));
+        (is_field && owner.trim() != "loop").then_some(())?;
+        let owner = self.compile(owner, path)?;
+        let item = self.evaluate(&owner, path).ok()?;
+        let (_, value) = item.downcast_object_ref::<Item>()?.record.get(field)?;
+        Some(value.clone())
     }
 
     pub(super) fn compile(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
@@ -108,7 +121,7 @@ impl Expansion<'_> {
             self.max_items,
             &mut self.fuel,
         );
-        self.lint_text_order(path);
+        self.report_finding(path);
         result
     }
 
@@ -163,10 +176,6 @@ impl Expansion<'_> {
                 None => String::new(),
             };
             error.message = format!("{{{{ {source:.100} }}}}{item}: {}", error.message);
-        }
-        if error.code == ViolationCode::Type && (source.starts_with("- ") || source.ends_with('-'))
-        {
-            error.message += "; Jinja's {{- and -}} are not supported";
         }
         error.path = path.to_owned();
         self.errors.push(error);

@@ -3,17 +3,32 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
+use serde_json::Value;
 
 use super::Expansion;
-use crate::composition::{Warning, WarningCode};
+use crate::composition::{ViolationCode, Warning, WarningCode};
 use crate::template::expression::Expression;
 use crate::template::origins::ValuePath;
-use crate::template::{MAX_VIOLATIONS, format};
+use crate::template::placeholders::check_whitespace_control;
+use crate::template::variables::Kind;
+use crate::template::{add_warning, format, literals};
 
-/// A tag or an entity, as feeds and reviews have them.
-static HTML: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r"(?i-u)</?(?:a|b|br|div|em|h[1-6]|i|img|li|p|span|strong|ul)(?: ?/?>| [a-z-]+=)|&(?:#x?[0-9a-f]+|[a-z]{2,6});").ok()
+/// A closing tag or an entity, as feeds and reviews have them.
+static HTML: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"(?i-u)</[a-z][a-z0-9]*>|&(?:#x?[0-9a-f]+|[a-z][a-z0-9]+);").ok());
+/// Another tag, which a text may also mention.
+static OPENING_TAG: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new(r"(?i-u)<(?:a|b|br|div|em|h[1-6]|i|img|li|p|span|strong|ul)(?: ?/?>| [a-z-]+=)").ok()
 });
+
+fn has_html(text: &str) -> bool {
+    let mut found = HTML.iter().flat_map(|html| html.find_iter(text));
+    // `Tom&Jerry;` is no entity.
+    found.any(|part| {
+        part.as_str().starts_with('<')
+            || html_escape::decode_html_entities(part.as_str()) != part.as_str()
+    })
+}
 
 impl Expansion<'_> {
     fn warn(&mut self, path: &str, message: &str) {
@@ -21,23 +36,27 @@ impl Expansion<'_> {
     }
 
     fn warn_with(&mut self, code: WarningCode, path: &str, message: &str) {
-        let is_same = |warning: &Warning| warning.path == path && warning.message == message;
-        if self.warnings.len() < MAX_VIOLATIONS && !self.warnings.iter().any(is_same) {
-            self.warnings
-                .push(Warning::of(path.to_owned(), code, message));
+        let warning = Warning::of(path.to_owned(), code, message);
+        if !self.warnings.contains(&warning) {
+            add_warning(&mut self.warnings, warning);
         }
     }
 
-    /// Warns if the `result` of a placeholder would show HTML.
-    pub(super) fn lint_html(&mut self, result: &str, path: &str) {
-        let is_drawn = path.ends_with("].text");
-        if is_drawn
-            && result.contains(['<', '&'])
-            && HTML.as_ref().is_some_and(|html| html.is_match(result))
-        {
-            let message = "a value has HTML, such as <br> or &amp;, which is drawn as it is; remove it with the filter striptags, in the template or in columns";
-            self.warn_with(WarningCode::SuspiciousValue, path, message);
+    /// Reports HTML in the `result` of a placeholder. That of an `enum` is the author's own.
+    pub(super) fn lint_html(&mut self, result: &str, kind: &Kind, path: &str) {
+        if !path.ends_with("].text") || !result.contains(['<', '&']) {
+            return;
         }
+        let code = match (has_html(result), kind) {
+            (true, Kind::Enum(_)) => WarningCode::SuspiciousValue,
+            (true, _) => WarningCode::HtmlDrawn,
+            _ if OPENING_TAG.as_ref().is_some_and(|tag| tag.is_match(result)) => {
+                WarningCode::SuspiciousValue
+            }
+            _ => return,
+        };
+        let message = "a value has HTML, such as </p> or &amp;, which is drawn as it is; remove it with the filter striptags, in the template or in columns";
+        self.warn_with(code, path, message);
     }
 
     /// Reports a required text that leaves the `placeholder` in the field at `path` blank. `source` is that of an expression.
@@ -64,41 +83,55 @@ impl Expansion<'_> {
         }
     }
 
-    /// Drops the reports of [`Self::lint_empty`] from the warning `first` on.
-    pub(super) fn forget_empty_texts(&mut self, first: usize) {
-        let is_empty = |warning: &mut Warning| warning.code == WarningCode::TextEmpty.as_str();
-        self.warnings.extract_if(first.., is_empty).for_each(drop);
-    }
-
-    /// Warns about `{{- v }}`. `source` is the placeholder's content, and a slice of `field`.
-    pub(super) fn lint_whitespace_control(&mut self, field: &str, source: &str, path: &str) {
-        let has_lone_minus = source
-            .strip_prefix('-')
-            .is_some_and(|rest| rest.starts_with(char::is_whitespace));
-        let offset = source.as_ptr().addr() - field.as_ptr().addr();
-        if has_lone_minus && field[..offset].ends_with("{{") {
-            self.warn(path, "the minus in {{- negates the value, and trims no white space; remove it, or write {{ -value }} to negate");
+    /// Revises the warnings from `first` on, which are about the expanded `element`. It may not be drawn, or show code.
+    pub(super) fn revise_warnings(&mut self, first: usize, element: &Value) {
+        let is_hidden = element["visible"] == false;
+        if is_hidden {
+            let is_empty = |warning: &mut Warning| warning.code == WarningCode::TextEmpty.as_str();
+            self.warnings.extract_if(first.., is_empty).for_each(drop);
+        }
+        if is_hidden
+            || element["font_family"]
+                .as_str()
+                .is_some_and(literals::is_monospaced)
+        {
+            let is_html = |warning: &mut Warning| warning.code == WarningCode::HtmlDrawn.as_str();
+            for html in Vec::from_iter(self.warnings.extract_if(first.., is_html)) {
+                self.warn_with(WarningCode::SuspiciousValue, &html.path, &html.message);
+            }
         }
     }
 
-    /// Warns, once for each field, if the last expression ordered text against time, or formatted a time with a doubtful zone.
-    pub(super) fn lint_text_order(&mut self, path: &str) {
-        if let Some(message) = self.calendar.lint.take()
-            && self.warnings.len() < MAX_VIOLATIONS
-            && self.misordered.insert(path.to_owned())
-        {
-            self.warn(path, &message);
+    /// Rejects `{{- v }}`. `source` is the placeholder's content, and a slice of `field`.
+    pub(super) fn check_whitespace_control(
+        &mut self,
+        field: &str,
+        source: &str,
+        path: &str,
+    ) -> Option<()> {
+        check_whitespace_control(field, source)
+            .map_err(|message| self.reject(path, ViolationCode::Type, message))
+            .ok()
+    }
+
+    /// Reports what the last expression has found, once for each field.
+    pub(super) fn report_finding(&mut self, path: &str) {
+        if let Some((code, message)) = self.calendar.take_finding() {
+            let is_known =
+                |warning: &Warning| warning.path == path && warning.code == code.as_str();
+            if !self.warnings.iter().any(is_known) {
+                self.warn_with(code, path, &message);
+            }
         }
     }
 
     /// Warns about forms of `plural` that the locale never selects.
     pub(super) fn lint_plural_forms(&mut self, expression: &Expression, path: &str) {
         for form in &expression.rare_plural_forms {
-            // Another of the template's locales may need the form, but `zero` is usually meant for the number 0.
-            let may_serve_other_locale = self.locale_varies && *form != "zero";
-            if !may_serve_other_locale && format::lacks_plural_category(&self.locale, form) {
+            // Another of the template's locales may need the form.
+            if !self.locale_varies && format::lacks_plural_category(&self.locale, form) {
                 let message = format!(
-                    "plural never uses the form {form}, because the locale has no such category; test the number, as in {{{{ 'none' if n == 0 else n|plural(…) }}}}"
+                    "plural never uses the form {form}, because the locale has no such category; test the number, as in {{{{ 'a pair' if n == 2 else n|plural(…) }}}}"
                 );
                 self.warn(path, &message);
             }

@@ -80,8 +80,6 @@ pub(super) struct Expansion<'a> {
     is_dropping: bool,
     locale: Locale,
     calendar: Arc<Calendar>,
-    /// The fields that have a warning about text order.
-    misordered: BTreeSet<String>,
     /// Whether the locale comes from a placeholder.
     locale_varies: bool,
     warnings: Vec<Warning>,
@@ -125,7 +123,6 @@ impl<'a> Expansion<'a> {
             is_dropping: false,
             locale: DEFAULT_LOCALE,
             calendar: Arc::default(),
-            misordered: BTreeSet::new(),
             locale_varies: false,
             warnings: Vec::new(),
             context: None,
@@ -375,8 +372,8 @@ impl<'a> Expansion<'a> {
                 } else {
                     self.budget.copy(element).unwrap_or_default()
                 };
-                if self.warnings.len() > earlier && expanded["visible"] == false {
-                    self.forget_empty_texts(earlier);
+                if self.warnings.len() > earlier {
+                    self.revise_warnings(earlier, &expanded);
                 }
                 self.push(expanded, path, list);
             }

@@ -1,5 +1,6 @@
 //! Replaces the placeholders in a field.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
@@ -9,8 +10,9 @@ use super::copies::{DIRECTIVES, Role};
 use crate::composition::{ViolationCode, member};
 use crate::template::budget::ENTRY_BYTES;
 use crate::template::expression::{Item, Type, printed};
+use crate::template::notation::Written;
 use crate::template::origins::ValuePath;
-use crate::template::placeholders::{Part, Place, parts};
+use crate::template::placeholders::{Part, Place, parts, parts_with_signs};
 use crate::template::record::Datum;
 use crate::template::scope::{Binder, Binding};
 use crate::template::slips;
@@ -202,6 +204,11 @@ impl<'a> Expansion<'a> {
         let mut text = String::new();
         let is_qr = place == Place::Text && path.ends_with(".qr");
         let mut literals = String::new();
+        let signs = LazyCell::new(|| {
+            Vec::from_iter(parts_with_signs(template).map(|(_, sign)| sign.is_some()))
+        });
+        let is_text = place == Place::Text && !is_qr;
+        let has_sign = |index: usize| is_text && signs[index];
         let mut parts = parts(template).enumerate().peekable();
         while let Some((index, part)) = parts.next() {
             let length = text.len();
@@ -238,17 +245,28 @@ impl<'a> Expansion<'a> {
                         });
                         (&variable.kind, default.unwrap_or(value))
                     } else {
-                        self.lint_whitespace_control(template, name, path);
+                        self.check_whitespace_control(template, name, path)?;
                         computed = self.compute(name, path)?;
                         level = computed.provenance.level;
                         source = computed.provenance.source;
-                        if let Datum::Number(number) = &computed.value
+                        if let Datum::Number(number, _) = &computed.value
                             && !(is_whole && place.takes_type())
                         {
-                            computed.value = Datum::Text(printed(&number.clone().into()).into());
+                            let may_be_price = name.contains('.') && has_sign(index);
+                            let field = may_be_price.then(|| self.field_value(name, path));
+                            computed.value = match field.flatten() {
+                                Some(price @ Datum::Number(_, Written::Cents)) => price,
+                                _ => Datum::Text(printed(&number.clone().into()).into()),
+                            };
                         }
                         (&computed.kind, &computed.value)
                     };
+                    let price = match value {
+                        Datum::Number(number, Written::Cents) if has_sign(index) => number.as_f64(),
+                        _ => None,
+                    };
+                    let price = price.map(|price| Datum::Text(format!("{price:.2}").into()));
+                    let value = price.as_ref().unwrap_or(value);
                     if matches!(value, Datum::Text(text) if text.trim().is_empty()) {
                         self.lint_empty(name, source.clone(), path);
                     }
@@ -274,7 +292,7 @@ impl<'a> Expansion<'a> {
                         self.record(path, source.or_else(|| self.named_value(name)));
                         is_recorded = true;
                     }
-                    self.lint_html(&text[length..], path);
+                    self.lint_html(&text[length..], kind, path);
                     if is_whole && (value.is_null() || place.takes_type()) {
                         self.count_text(text.len());
                         return (!self.budget.is_exhausted()).then(|| value.to_scalar())?;

@@ -1,8 +1,9 @@
 //! Dates as points in time, in the locale and time zone of an expansion.
 
 use std::cmp::Ordering;
+use std::collections::HashMap;
 use std::fmt;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use icu_datetime::input::Time;
 use icu_locale_core::Locale;
@@ -12,8 +13,8 @@ use jiff::tz::TimeZone;
 use minijinja::value::{DynObject, Object, ObjectRepr};
 
 use super::dates::{self, Order};
-use super::text_order::TextOrderLint;
 use super::times::{self, Clock};
+use crate::composition::WarningCode;
 use crate::template::format::{self, CivilDate, Precision};
 
 /// The cost of parsing a string that may be a date or a time.
@@ -53,7 +54,10 @@ pub(in crate::template) struct Calendar {
     pub(super) locale: Locale,
     zone: Option<TimeZone>,
     month_names: OnceLock<Vec<String>>,
-    pub(in crate::template) lint: TextOrderLint,
+    /// The month that each name alone stands for.
+    month_numbers: OnceLock<HashMap<String, u8>>,
+    /// What the last expression has found.
+    finding: Mutex<Option<(WarningCode, String)>>,
 }
 
 impl Object for Calendar {}
@@ -70,7 +74,8 @@ impl Calendar {
             locale,
             zone,
             month_names: OnceLock::new(),
-            lint: TextOrderLint::default(),
+            month_numbers: OnceLock::new(),
+            finding: Mutex::default(),
         }
     }
 
@@ -85,20 +90,61 @@ impl Calendar {
         self.month_names.get_or_init(load).clone()
     }
 
+    /// The month that `name` is, in full or abbreviated, in English or in the locale's language.
+    pub(super) fn month(&self, name: &str) -> Option<u8> {
+        let folded = |name: &str| name.trim_end_matches('.').to_lowercase();
+        let load = || {
+            // Excel's abbreviations that are not CLDR's.
+            let mut numbers = HashMap::from([("sept".to_owned(), 9), ("mrz".to_owned(), 3)]);
+            for (month, english) in (1..=12).zip(dates::MONTHS.split(' ')) {
+                numbers.extend([english, &english[..3]].map(|name| (name.to_owned(), month)));
+                if self.locale.id.language != format::DEFAULT_LOCALE.id.language {
+                    let first = CivilDate {
+                        year: 2000,
+                        month,
+                        day: 1,
+                    };
+                    let names =
+                        ["MMMM", "MMM"].map(|style| format::date(&self.locale, first, style));
+                    numbers.extend(names.iter().flatten().map(|name| (folded(name), month)));
+                }
+            }
+            numbers
+        };
+        self.month_numbers
+            .get_or_init(load)
+            .get(&folded(name))
+            .copied()
+    }
+
+    /// Records a finding of the expression that is running. It does not replace a failure.
+    pub(super) fn report(&self, code: WarningCode, message: String) {
+        if let Ok(mut finding) = self.finding.lock()
+            && !matches!(*finding, Some((WarningCode::TimeZoneUnknown, _)))
+        {
+            *finding = Some((code, message));
+        }
+    }
+
+    pub(in crate::template) fn take_finding(&self) -> Option<(WarningCode, String)> {
+        self.finding.lock().ok()?.take()
+    }
+
     /// Whether the time zone applies to a text: it is a timestamp with an offset.
     pub(super) fn converts(&self, text: &str) -> bool {
         self.zone.is_some()
             && times::read(text, || self.months()).is_some_and(|clock| clock.offset.is_some())
     }
 
-    /// Warns if `text` names a zone that is ignored, or that may be misread.
+    /// Reports a zone in `text` that is ignored, or that may be misread.
     pub(super) fn check_zone(&self, text: &str, order: Option<Order>) {
-        if let Some(zone) = &self.zone {
-            self.lint.run(|| self.zone_warning(zone, text, order));
+        let problem = |zone| self.zone_problem(zone, text, order);
+        if let Some(message) = self.zone.as_ref().and_then(problem) {
+            self.report(WarningCode::TimeZoneUnknown, message);
         }
     }
 
-    fn zone_warning(&self, zone: &TimeZone, text: &str, order: Option<Order>) -> Option<String> {
+    fn zone_problem(&self, zone: &TimeZone, text: &str, order: Option<Order>) -> Option<String> {
         /// Days in January and July 2026, for a time without a usable date.
         const SEASONS: [i128; 2] = [
             1_768_000_000 * NANOS_PER_SECOND,
@@ -111,10 +157,16 @@ impl Calendar {
             .map_or(SEASONS, |moment| [moment.instant; 2]);
         let own_offset = instants.into_iter().find_map(|instant| {
             let info = zone.to_offset_info(timestamp(instant)?);
-            (info.abbreviation() == name).then(|| info.offset().seconds())
+            times::is_name_of(&name, info.abbreviation()).then(|| info.offset().seconds())
+        });
+        let needs_no_conversion = instants.into_iter().all(|instant| {
+            let own = timestamp(instant).map(|instant| zone.to_offset(instant).seconds());
+            own == times::named_offset(&name).map(|hours| hours * 3600)
         });
         let problem = match (clock.offset, own_offset) {
-            (None, None) => "is ignored, so the time is not converted to time_zone".to_owned(),
+            (None, None) if !needs_no_conversion => {
+                "is ignored, so the time is not converted to time_zone".to_owned()
+            }
             (Some(read), Some(own)) if read != own => format!(
                 "is read as UTC{:+}, but is also the name of time_zone's own time",
                 read / 3600

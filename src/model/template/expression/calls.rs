@@ -224,7 +224,20 @@ impl<'a> Call<'a> {
             .collect()
     }
 
-    fn filter(self, mut input: Typed<'a>) -> Checked<'a> {
+    /// The key with which `map` and `sum` read the field `attribute`.
+    fn field_key(
+        &self,
+        list: &Type<'a>,
+        checker: &Checker<'a>,
+    ) -> Result<Expr<'static>, Violation> {
+        let field = self.literal("attribute").unwrap_or_default();
+        Ok(match list.item(self.name)? {
+            item @ Type::Item(_) => checker.key(field, &item.field(field)?),
+            _ => constant(field),
+        })
+    }
+
+    fn filter(self, mut input: Typed<'a>, checker: &Checker<'a>) -> Checked<'a> {
         let name = self.name;
         let ty = match name {
             "number" | "currency" | "percent" | "plural" | "duration" | "from_unix" => {
@@ -274,10 +287,7 @@ impl<'a> Call<'a> {
                 return Ok(Typed::new(lengths, Type::List(Box::new(Type::Number))));
             }
             "map" => {
-                let attribute = CallArg::Kwarg(
-                    "attribute",
-                    constant(self.literal("attribute").unwrap_or_default()),
-                );
+                let attribute = CallArg::Kwarg("attribute", self.field_key(&input.ty, checker)?);
                 let ty = Type::List(Box::new(self.selected(&input.ty)?));
                 return Ok(Typed::new(apply(name, input.expr, vec![attribute]), ty));
             }
@@ -290,6 +300,10 @@ impl<'a> Call<'a> {
             }
             "sum" => {
                 self.selected(&input.ty)?.require_number(name)?;
+                if self.argument("attribute").is_some() {
+                    let key = CallArg::Pos(self.field_key(&input.ty, checker)?);
+                    return Ok(Typed::new(apply(name, input.expr, vec![key]), Type::Number));
+                }
                 Type::Number
             }
             "selectattr" | "rejectattr" => {
@@ -398,7 +412,8 @@ impl<'a> Checker<'a> {
             .as_ref()
             .ok_or_else(|| type_error("a filter needs a value"))?;
         let input = if NUMBER_FILTERS.contains(&filter.name) {
-            self.check_number(input)?
+            let reads_ratios = self.reads_ratios || filter.name == "percent";
+            self.with_ratios(reads_ratios, |this| this.check_number(input))?
         } else {
             self.check(input)?
         };
@@ -412,7 +427,7 @@ impl<'a> Checker<'a> {
             signature(FILTERS.iter().copied(), "filter", filter.name)?,
             &filter.args,
         )?
-        .filter(input)
+        .filter(input, self)
     }
 
     /// The only function is `range`, which runs as a filter of its start.
@@ -484,10 +499,11 @@ impl<'a> Checker<'a> {
             let Some((parameter, slot @ None)) = call.arguments.get_mut(index) else {
                 return Err(usage("too many arguments"));
             };
-            if name == "plural" && !matches!(*parameter, "one" | "other") {
+            if name == "plural" && !matches!(*parameter, "zero" | "one" | "other") {
                 self.rare_plural_forms.insert(*parameter);
             }
-            let mut checked = self.check(expr)?;
+            let reads_ratios = self.reads_ratios && name == "default";
+            let mut checked = self.with_ratios(reads_ratios, |this| this.check(expr))?;
             if STRING_PARAMETERS.contains(parameter) {
                 checked = checked.string(name)?;
             }

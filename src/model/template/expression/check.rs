@@ -12,6 +12,7 @@ use minijinja::value::ValueKind;
 
 use super::context::{LOOP_FIELDS, READ, VALUES, slot_name};
 use super::filters::{CALCULATE, COMPARE, CONTAINS, INDEX, NEGATE, OPERAND, ROUNDED, STRING};
+use super::ratios::keeps_ratio;
 use super::types::Type;
 use super::{Calendar, Input, RowScope, arithmetic, type_error};
 use crate::composition::{Violation, ViolationCode};
@@ -71,7 +72,7 @@ fn unary(op: UnaryOpKind, expr: Expr<'static>) -> Expr<'static> {
     Expr::UnaryOp(node(ast::UnaryOp { op, expr }))
 }
 
-pub(super) fn string_literal<'e>(expr: &'e Expr<'_>) -> Option<&'e str> {
+pub(in crate::template) fn string_literal<'e>(expr: &'e Expr<'_>) -> Option<&'e str> {
     match expr {
         Expr::Const(literal) => literal.value.as_str(),
         _ => None,
@@ -124,6 +125,8 @@ pub(super) struct Checker<'a> {
     pub(super) row: Option<(&'a mut RowScope, &'a Calendar)>,
     /// The byte at which the innermost invalid part starts.
     pub(super) error_offset: Option<usize>,
+    /// Whether this part is on its way to the filter `percent`.
+    pub(super) reads_ratios: bool,
 }
 
 impl<'a> Checker<'a> {
@@ -134,13 +137,22 @@ impl<'a> Checker<'a> {
             rare_plural_forms: BTreeSet::new(),
             row: None,
             error_offset: None,
+            reads_ratios: false,
         }
     }
 
     pub(super) fn check(&mut self, expr: &Expr<'_>) -> Checked<'a> {
         let checked = match self.row.as_mut().and_then(|(row, _)| row.cell(expr)) {
             Some(cell) => cell,
-            None => self.operation(expr),
+            None => {
+                let keeps_ratios = match expr {
+                    Expr::BinOp(operation) => keeps_ratio(operation),
+                    _ => !matches!(expr, Expr::Compare(_) | Expr::Test(_) | Expr::Call(_)),
+                };
+                self.with_ratios(self.reads_ratios && keeps_ratios, |this| {
+                    this.operation(expr)
+                })
+            }
         };
         if checked.is_err() {
             self.error_offset
@@ -175,10 +187,8 @@ impl<'a> Checker<'a> {
     pub(super) fn variable(&mut self, name: &str) -> Checked<'a> {
         if let Some(variable) = self.scope.variables.get(name) {
             self.inputs.insert(Input::Variable(name.to_owned()));
-            return Ok(Typed::new(
-                subscript(root(VALUES), constant(name)),
-                Type::of(&variable.kind),
-            ));
+            let ty = Type::of(&variable.kind);
+            return Ok(Typed::new(subscript(root(VALUES), self.key(name, &ty)), ty));
         }
         let binding = self.scope.get(name);
         let binding = binding.ok_or_else(|| self.scope.unknown(name, ""))?;
@@ -201,10 +211,9 @@ impl<'a> Checker<'a> {
                     owner: owner.id.to_owned(),
                     name: name.to_owned(),
                 });
-                return Ok(Typed::new(
-                    subscript(value_of(binding), constant(name)),
-                    Type::of(&field.kind),
-                ));
+                let ty = Type::of(&field.kind);
+                let key = self.key(name, &ty);
+                return Ok(Typed::new(subscript(value_of(binding), key), ty));
             }
             if owner.id == "loop" && scope.variables.get("loop").is_none() {
                 return self.loop_field(name);
@@ -225,10 +234,12 @@ impl<'a> Checker<'a> {
             }
             _ => name,
         };
-        Ok(Typed::new(
-            subscript(owner.expr, constant(name)),
-            owner.ty.field(name)?,
-        ))
+        let ty = owner.ty.field(name)?;
+        let key = match owner.ty {
+            Type::Item(_) => self.key(name, &ty),
+            _ => constant(name),
+        };
+        Ok(Typed::new(subscript(owner.expr, key), ty))
     }
 
     fn loop_field(&mut self, name: &str) -> Checked<'a> {
@@ -349,7 +360,8 @@ impl<'a> Checker<'a> {
         if let Expr::BinOp(operation) = expr
             && let Some(symbol) = arithmetic::symbol(operation.op)
         {
-            return self.formula(operation, symbol);
+            let reads_ratios = self.reads_ratios && keeps_ratio(operation);
+            return self.with_ratios(reads_ratios, |this| this.formula(operation, symbol));
         }
         self.check_number(expr)
     }
@@ -398,7 +410,7 @@ impl<'a> Checker<'a> {
             first.ty.require_comparable(&next.ty)?;
             operands.push(next.expr);
         }
-        // A string may be a `date` value, or text whose order needs a warning.
+        // A string may be a `date` value, or a date or duration in text.
         if first.ty.is_string() && (!allows_null || self.scope.variables.has_dates()) {
             operands.insert(0, constant(symbols.join(" ")));
             let arguments = operands.into_iter().map(CallArg::Pos).collect();

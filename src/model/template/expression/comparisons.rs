@@ -7,8 +7,10 @@ use minijinja::{Environment, State, Value};
 
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::calendar;
+use super::dates::{MAX_BYTES, ORDER_REMEDY};
 use super::filters::{Outcome, charge_bytes, invalid, keyed, operand};
-use super::text_order;
+use super::ranking::{Ranking, Unordered};
+use super::sorting;
 
 /// Jinja's comparison tests, each with its operator.
 const TESTS: [(&str, &str); 15] = [
@@ -74,6 +76,30 @@ pub(super) fn unify(state: &State<'_, '_>, values: &mut [Value]) -> Outcome<()> 
     Ok(())
 }
 
+/// By code point, unless both are dates, durations or times that differ.
+fn compare_texts(state: &State<'_, '_>, texts: [&str; 2]) -> Outcome<Ordering> {
+    let by_code_point = texts[0].cmp(texts[1]);
+    let is_iso = |text: &&str| {
+        matches!(
+            text.as_bytes(),
+            [_, _, _, _, b'-', _, _] | [_, _, _, _, b'-', _, _, b'-', _, _]
+        )
+    };
+    let may_be_timed = |text: &&str| text.len() <= MAX_BYTES && text.contains(char::is_numeric);
+    if texts.iter().all(is_iso) || !texts.iter().all(may_be_timed) {
+        return Ok(by_code_point);
+    }
+    state.consume_fuel(PARSE_FUEL)?;
+    match Ranking::new(&calendar(state), None).pair(texts) {
+        Ok(Some(keys)) => Ok(keys[0].cmp(&keys[1]).then(by_code_point)),
+        Ok(None) => Ok(by_code_point),
+        Err(Unordered::Date(text)) => Err(invalid(format!(
+            "cannot compare dates: '{text}' is ambiguous or invalid; write it like 2026-03-05, or {ORDER_REMEDY}"
+        ))),
+        Err(Unordered::Other(message)) => Err(invalid(message)),
+    }
+}
+
 fn holds(state: &State<'_, '_>, left: &Value, operator: &str, right: &Value) -> Outcome<bool> {
     if matches!(operator, "==" | "!=") {
         return Ok(are_equal(state, left, right)? == (operator == "=="));
@@ -83,9 +109,10 @@ fn holds(state: &State<'_, '_>, left: &Value, operator: &str, right: &Value) -> 
     }
     let mut pair = [left.clone(), right.clone()];
     unify(state, &mut pair)?;
-    let ordering = pair[0].cmp(&pair[1]);
-    pair.sort();
-    text_order::check(state, std::iter::once(pair.each_ref()), None);
+    let ordering = match pair.each_ref().map(Value::as_str) {
+        [Some(left), Some(right)] => compare_texts(state, [left, right])?,
+        _ => pair[0].cmp(&pair[1]),
+    };
     Ok(match operator {
         "<" => ordering.is_lt(),
         "<=" => ordering.is_le(),
@@ -147,26 +174,16 @@ fn is_in(state: &State<'_, '_>, wanted: &Value, container: &Value) -> Outcome<bo
 fn extreme(state: &State<'_, '_>, pairs: Vec<(Value, Value)>, wanted: Ordering) -> Outcome {
     let (mut keys, items): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
     unify(state, &mut keys)?;
-    let best = (0..keys.len()).reduce(|best, next| {
+    sorting::rank(state, &mut keys, None)?.map_err(|problem| sorting::unordered(&problem))?;
+    let present = (0..keys.len()).filter(|index| !keys[*index].is_undefined());
+    let best = present.reduce(|best, next| {
         if keys[next].cmp(&keys[best]) == wanted {
             next
         } else {
             best
         }
     });
-    let Some(best) = best else {
-        return Ok(Value::UNDEFINED);
-    };
-    let best_key = &keys[best];
-    let ordered = keys.iter().map(|key| {
-        if wanted.is_gt() {
-            [key, best_key]
-        } else {
-            [best_key, key]
-        }
-    });
-    text_order::check(state, ordered, None);
-    Ok(items[best].clone())
+    Ok(items.get(best.unwrap_or(0)).cloned().unwrap_or_default())
 }
 
 pub(super) fn max(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) -> Outcome {

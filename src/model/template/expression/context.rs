@@ -9,9 +9,10 @@ use serde_json::Value as Json;
 
 use super::calendar::{Calendar, Moment};
 use super::filters::{Outcome, invalid};
+use super::ratios::{AS_RATIO, ratio};
 use super::records::Items;
 use super::row_values::RowValues;
-use crate::template::notation::denoised;
+use crate::template::notation::{Written, denoised};
 use crate::template::record::{Datum, Record};
 use crate::template::scope::{Binding, Loop, MAX_LETS, MAX_REPEAT_LEVELS};
 use crate::template::variables::{Kind, Variable};
@@ -66,10 +67,15 @@ impl Object for EmptyUrl {
 
 impl Context {
     pub(in crate::template) fn new(values: &Record, calendar: Arc<Calendar>) -> Self {
-        let pairs = values.fields().map(|(variable, value)| {
-            let value = shared(variable, value, || VALUES.to_owned());
-            (variable.name.as_str(), value)
-        });
+        let mut pairs = Vec::new();
+        for (variable, datum) in values.fields() {
+            let value = shared(variable, datum, || VALUES.to_owned());
+            if let Datum::Number(..) = datum {
+                let key = format!("{}{AS_RATIO}", variable.name);
+                pairs.push((Value::from(key), as_ratio(datum, value.clone())));
+            }
+            pairs.push((Value::from(variable.name.as_str()), value));
+        }
         Self {
             values: Value::from_pairs(pairs),
             calendar: Value::from_dyn_object(calendar),
@@ -140,11 +146,19 @@ pub(super) fn shared(variable: &Variable, value: &Datum, owner: impl Fn() -> Str
         (_, Datum::Text(text)) => Arc::clone(text).into(),
         (_, Datum::Date(moment)) => Value::from_dyn_object(Arc::<Moment>::clone(moment)),
         (_, Datum::Boolean(flag)) => (*flag).into(),
-        (_, Datum::Number(number)) => match number.as_i64() {
+        (_, Datum::Number(number, _)) => match number.as_i64() {
             Some(integer) => integer.into(),
             None => number.as_f64().unwrap_or_default().into(),
         },
         _ => Value::UNDEFINED,
+    }
+}
+
+/// The `value` of `datum` as the filter `percent` reads it.
+pub(super) fn as_ratio(datum: &Datum, value: Value) -> Value {
+    match datum {
+        Datum::Number(_, Written::Percent) => ratio(&value),
+        _ => value,
     }
 }
 

@@ -13,7 +13,7 @@ pub(in crate::template) const ORDER_REMEDY: &str =
 /// The first year that two digits stand for.
 const PIVOT_YEAR: i32 = 1950;
 const MIN_ABBREVIATION_BYTES: usize = 3;
-const MONTHS: &str =
+pub(super) const MONTHS: &str =
     "january february march april may june july august september october november december";
 const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
 /// Ordinal suffixes, prepositions and units.

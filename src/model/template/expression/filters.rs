@@ -14,6 +14,7 @@ use super::{
     arithmetic, colors, comparisons, date_arithmetic, dates, grouping, lists, sorting, strings,
     thinning, times,
 };
+use crate::composition::WarningCode;
 use crate::template::format;
 use crate::template::notation::denoised;
 
@@ -35,7 +36,7 @@ const MAX_DECIMALS: i16 = 20;
 /// The cost of loading a locale's data.
 const FORMAT_FUEL: u64 = 20;
 /// The cost of formatting each month in two styles.
-pub(super) const MONTH_NAMES_FUEL: u64 = 24 * FORMAT_FUEL;
+const MONTH_NAMES_FUEL: u64 = 24 * FORMAT_FUEL;
 /// As for the built-in filters.
 const BYTES_PER_FUEL: usize = 64;
 
@@ -257,7 +258,7 @@ pub(super) fn sum(state: &State<'_, '_>, list: &Value, attribute: Option<&str>) 
 /// Returns `value`, and makes a `message` that is not empty a warning of the expansion.
 fn warn(state: &State<'_, '_>, value: &Value, message: Option<&str>) -> Value {
     if let Some(message) = message.filter(|message| !message.is_empty()) {
-        calendar(state).lint.set(format!("{message:.300}"));
+        calendar(state).report(WarningCode::SuspiciousExpression, format!("{message:.300}"));
     }
     value.clone()
 }
@@ -425,7 +426,9 @@ fn plural(state: &State<'_, '_>, value: &Value, Rest(forms): Rest<Value>) -> Out
             .cloned()
     };
     let form = text(
-        &form_of(category)
+        &form_of("zero")
+            .filter(|_| count == 0.0)
+            .or_else(|| form_of(category))
             .or_else(|| form_of("other"))
             .unwrap_or_default(),
     )?;

@@ -6,8 +6,9 @@ use minijinja::{State, Value};
 
 use super::context::to_json;
 use super::filters::{Outcome, invalid, keyed, sum};
+use super::ranking::Unordered;
 use super::records::Item;
-use super::sorting;
+use super::{comparisons, sorting};
 
 /// The items with each value of `attribute`, after that value, in the order of their first items. Null is a value too.
 fn groups(
@@ -25,7 +26,8 @@ fn groups(
             .entry(sorting::identity(&key, is_case_sensitive))
             .or_insert(groups.len());
         if position == groups.len() {
-            groups.push((key, Vec::new()));
+            let trimmed = key.as_str().map(|text| Value::from(text.trim()));
+            groups.push((trimmed.unwrap_or(key), Vec::new()));
         }
         groups[position].1.push(item);
     }
@@ -41,14 +43,15 @@ pub(super) fn groupby(
 ) -> Outcome {
     let is_case_sensitive = case_sensitive.is_some_and(Value::is_true);
     let groups = groups(state, list, attribute, is_case_sensitive)?;
-    let keys = groups.iter().map(|(key, _)| key.clone()).collect();
-    let order = sorting::sorted_indices(
-        state,
-        keys,
-        sorting::Direction::Ascending,
-        is_case_sensitive,
-        None,
-    )?;
+    let mut keys = Vec::from_iter(groups.iter().map(|(key, _)| key.clone()));
+    comparisons::unify(state, &mut keys)?;
+    // Groups are no ranking, so labels such as "9 km" may be in alphabetical order.
+    if !is_case_sensitive
+        && let Err(problem @ Unordered::Date(_)) = sorting::rank(state, &mut keys, None)?
+    {
+        return Err(sorting::unordered(&problem));
+    }
+    let order = sorting::sorted_indices(&keys, sorting::Direction::Ascending, is_case_sensitive);
     let group = |index: usize| {
         let (key, items) = groups[index].clone();
         Value::from_pairs([

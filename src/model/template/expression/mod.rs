@@ -14,6 +14,8 @@ mod grouping;
 mod lists;
 mod literals;
 mod names;
+mod ranking;
+mod ratios;
 mod records;
 mod row_order;
 mod row_scope;
@@ -23,7 +25,6 @@ mod sorting;
 mod strings;
 #[cfg(test)]
 mod tests;
-mod text_order;
 mod thinning;
 mod times;
 mod types;
@@ -35,6 +36,7 @@ use minijinja::machinery::{self, CodeGenerator, Instruction, Instructions, ast::
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
 pub(super) use calendar::{Calendar, Moment, PARSE_FUEL};
+pub(super) use check::string_literal;
 pub(super) use context::{Context, deferred_error, to_json};
 pub(super) use dates::{
     ORDER_REMEDY, Order, disambiguated, parse_order, possible_orders, settled_order,
@@ -42,8 +44,9 @@ pub(super) use dates::{
 pub(super) use filters::{NULL_OPERAND, printed};
 pub use literals::Choices;
 pub(super) use names::{compared_literals, headers_named, names_read};
+pub(super) use ratios::keeps_ratio;
 pub(super) use records::{Item, Items};
-pub(super) use row_order::sorted_rows;
+pub(super) use row_order::{SortKey, sorted_rows};
 pub(super) use row_scope::RowScope;
 pub(super) use row_values::{InputRow, Notation, RowValues};
 pub(super) use shape::Shape;
@@ -105,7 +108,7 @@ pub(super) struct Expression {
     /// The type of variable that the result counts as, or why it is only a condition.
     pub(super) kind: Result<Kind, Violation>,
     pub(super) inputs: BTreeSet<Input>,
-    /// The forms other than `one` and `other` that it passes to `plural`.
+    /// The forms other than `zero`, `one` and `other` that it passes to `plural`.
     pub(super) rare_plural_forms: BTreeSet<&'static str>,
 }
 

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use minijinja::Value;
 use minijinja::value::{Enumerator, Object, ObjectRepr};
 
-use super::context::shared;
+use super::context::{as_ratio, shared};
+use super::ratios::AS_RATIO;
 use crate::composition::item;
+use crate::template::notation::Written;
 use crate::template::record::{Datum, Entry, Record};
 use crate::template::variables::{Kind, Variables};
 
@@ -30,15 +32,19 @@ impl Item {
         item(&self.list_path, self.index)
     }
 
-    /// A copy in which `field` has this scalar value.
-    pub(super) fn with(&self, field: &str, value: &serde_json::Value) -> Option<Self> {
+    /// A copy in which `field` has this number, in the same notation.
+    pub(super) fn with(&self, field: &str, number: &serde_json::Value) -> Option<Self> {
+        let written = match self.record.get(field)? {
+            (_, Datum::Number(_, written)) => *written,
+            _ => Written::Plain,
+        };
         let entry = Entry {
             index: self
                 .record
                 .variables
                 .names()
                 .position(|name| name == field)?,
-            value: Datum::from_scalar(value),
+            value: Datum::Number(number.as_number()?.clone(), written),
         };
         Some(Self {
             record: Arc::new(self.record.with(std::iter::once(entry))),
@@ -90,8 +96,15 @@ impl Object for Items {
 
 impl Object for Item {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        let (variable, value) = self.record.get(key.as_str()?)?;
-        Some(shared(variable, value, || self.path()))
+        let key = key.as_str()?;
+        let name = key.trim_end_matches(AS_RATIO);
+        let (variable, datum) = self.record.get(name)?;
+        let value = shared(variable, datum, || self.path());
+        Some(if name == key {
+            value
+        } else {
+            as_ratio(datum, value)
+        })
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {

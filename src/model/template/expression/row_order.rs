@@ -1,53 +1,73 @@
-//! The order of a table's rows, by the rules of the filter `sort`. A column of numbers is ordered by value.
+//! The order of a table's rows, by the rules of the filter `sort`.
 
-use std::sync::Arc;
-
-use minijinja::{Environment, Value};
+use minijinja::Value;
 use serde_json::Value as Json;
 
 use super::calendar::Calendar;
-use super::context::CALENDAR;
+use super::dates::Order;
+use super::ranking::{Ranking, Unordered};
 use super::shape;
 use super::sorting::{Direction, sorted_indices};
 use crate::template::marks::Marks;
 use crate::template::notation::{self, Mark};
 
+/// How one key of `order_by` orders rows.
+#[derive(Clone, Copy)]
+pub(in crate::template) struct SortKey {
+    pub(in crate::template) direction: Direction,
+    /// The order of day and month that its variable states.
+    pub(in crate::template) order: Option<Order>,
+}
+
 /// The indices of `keys` in their order, with blanks last. The error is a message.
 pub(in crate::template) fn sorted_rows(
-    keys: &[Json],
-    direction: Direction,
-    mut marks: Marks,
+    keys: &[&Json],
+    SortKey { direction, order }: SortKey,
+    marks: Marks,
     locale_mark: Option<Mark>,
-    calendar: Arc<Calendar>,
+    calendar: &Calendar,
 ) -> Result<Vec<usize>, String> {
-    let is_blank = |text: &str| text.trim().is_empty() || notation::is_missing(text.trim());
-    let texts = || {
-        keys.iter()
-            .filter_map(Json::as_str)
-            .filter(|text| !is_blank(text))
-    };
-    texts().for_each(|text| marks.observe(text));
-    let number = |text: &str| marks.read(text, &|| locale_mark);
-    let are_numbers = 2 * texts().filter(|text| number(text).is_ok()).count() > texts().count();
-    let value = |key: &Json| match key {
-        Json::String(text) if is_blank(text) => Ok(Value::UNDEFINED),
-        Json::String(text) if are_numbers => {
-            let read = number(text).map_err(|problem| {
-                format!("most of its values are numbers, but \"{text:.40}\" {problem}")
-            })?;
-            Ok(shape::number(&read))
-        }
-        Json::String(text) => Ok(Value::from(text.as_str())),
-        Json::Bool(flag) => Ok(Value::from(*flag)),
-        other => Ok(shape::number(other)),
-    };
-    let values = keys.iter().map(value).collect::<Result<_, String>>()?;
-    let mut environment = Environment::empty();
-    environment.add_global(CALENDAR, Value::from_dyn_object(calendar));
     let is_exact = false;
-    sorted_indices(&environment.empty_state(), values, direction, is_exact, None).map_err(|error| {
-        let detail = super::detail(&error);
-        let cause = detail.split(';').next().unwrap_or_default();
-        format!("{cause}; exclude that row with where, or state the dates' order, as in day|date(order='dmy')")
-    })
+    if !keys.iter().any(|key| key.is_string()) {
+        let value = |key: &&Json| {
+            key.as_bool()
+                .map_or_else(|| shape::number(key), Value::from)
+        };
+        let values = Vec::from_iter(keys.iter().map(value));
+        return Ok(sorted_indices(&values, direction, is_exact));
+    }
+    // An expression may give a number for some rows, as `sales or 0` does.
+    let numbers = Vec::from_iter(
+        keys.iter()
+            .map(|key| key.as_f64().map(notation::without_mark)),
+    );
+    let texts = keys.iter().zip(&numbers);
+    let texts = Vec::from_iter(texts.map(|(key, number)| {
+        key.as_str()
+            .or(number.as_deref())
+            .unwrap_or_default()
+            .trim()
+    }));
+    let ranking = Ranking {
+        calendar,
+        order,
+        marks,
+        has_locale: locale_mark.is_some(),
+    };
+    let values = ranking.keys(&texts).map_err(|problem| match problem {
+        Unordered::Date(text) => format!(
+            "cannot sort by date: '{text}' is ambiguous or invalid; exclude that row with where, or state the dates' order, as in day|date(order='dmy')"
+        ),
+        Unordered::Other(message) => format!(
+            "{message}; where can exclude a row, and a key such as '#' ~ name is ordered as text"
+        ),
+    })?;
+    let values = values.unwrap_or_else(|| {
+        let value = |text: &&str| match *text {
+            text if text.is_empty() || notation::is_missing(text) => Value::UNDEFINED,
+            text => Value::from(text),
+        };
+        texts.iter().map(value).collect()
+    });
+    Ok(sorted_indices(&values, direction, is_exact))
 }

@@ -55,6 +55,12 @@ impl RowScope {
         exact.or_else(|| self.spellings.iter().position(|header| *header == spelling))
     }
 
+    /// Whether `name` is a column's. A comma counts, since it may separate two names.
+    pub(in crate::template) fn is_header(&self, name: &str) -> bool {
+        self.find(name)
+            .is_some_and(|column| !name.contains(',') || self.headers[column].contains(','))
+    }
+
     pub(in crate::template) fn header(&self, column: usize) -> &str {
         &self.headers[column]
     }
@@ -102,7 +108,7 @@ impl RowScope {
         }))
     }
 
-    fn number<'a>(&mut self, operand: Typed<'a>, column: usize) -> Typed<'a> {
+    fn number<'a>(&mut self, operand: Typed<'a>, column: usize, as_ratio: bool) -> Typed<'a> {
         let ty = match &operand.ty {
             Type::Text => Type::Number,
             Type::List(item) if matches!(**item, Type::Text) => Type::List(Box::new(Type::Number)),
@@ -113,7 +119,10 @@ impl RowScope {
             apply(
                 AS_NUMBER,
                 operand.expr,
-                vec![CallArg::Pos(constant(column))],
+                vec![
+                    CallArg::Pos(constant(column)),
+                    CallArg::Pos(constant(as_ratio)),
+                ],
             ),
             ty,
         )
@@ -134,7 +143,7 @@ impl<'a> Checker<'a> {
     pub(super) fn check_number(&mut self, expr: &Expr<'_>) -> Checked<'a> {
         let operand = self.check(expr)?;
         Ok(match &mut self.row {
-            Some((row, _)) => row.number(operand, row.latest),
+            Some((row, _)) => row.number(operand, row.latest, self.reads_ratios),
             None => operand,
         })
     }
@@ -182,8 +191,8 @@ impl<'a> Checker<'a> {
         });
         let wanted = types.find(|ty| !matches!(ty, Type::Text)).cloned();
         let convert = |(operand, column): (Typed<'a>, usize)| match (&wanted, &operand.ty) {
-            (Some(Type::Number), _) => row.number(operand, column),
-            (None, _) if is_ordering => row.number(operand, column),
+            (Some(Type::Number), _) => row.number(operand, column, false),
+            (None, _) if is_ordering => row.number(operand, column, false),
             (Some(Type::Boolean), Type::Text) => {
                 Typed::new(apply(AS_BOOLEAN, operand.expr, Vec::new()), Type::Boolean)
             }

@@ -10,6 +10,7 @@ use minijinja::{State, Value};
 
 use super::context::VALUES;
 use super::filters::{Outcome, invalid};
+use super::ratios::ratio;
 use super::row_scope::RowScope;
 use super::shape;
 use crate::template::marks::Marks;
@@ -43,6 +44,8 @@ impl<'a> InputRow<'a> {
 pub(in crate::template) struct Notation {
     pub(in crate::template) columns: BTreeMap<usize, Marks>,
     pub(in crate::template) locale_mark: Option<Mark>,
+    /// Whether `#N/A` is ordinary text.
+    pub(in crate::template) allows_formula_errors: bool,
 }
 
 #[derive(Debug)]
@@ -69,11 +72,15 @@ impl RowValues {
                     .convert(&object[&keys[column]]),
             ),
         };
+        let error = |column: usize| {
+            let text = row.text(column).filter(|_| !notation.allows_formula_errors);
+            shape::formula_error(text?)
+        };
         Self {
             cells: scope
                 .read
                 .iter()
-                .filter_map(|&column| Some((column, cell(column)?)))
+                .filter_map(|&column| Some((column, error(column).or_else(|| cell(column))?)))
                 .collect(),
             notation,
             has_doubtful_number: AtomicBool::new(false),
@@ -88,6 +95,7 @@ impl RowValues {
         let Notation {
             columns,
             locale_mark,
+            ..
         } = &*self.notation;
         let marks = &columns[&column];
         let number = marks
@@ -110,7 +118,13 @@ fn unreadable(text: &str, problem: &str) -> minijinja::Error {
     invalid(format!("{:?} {problem}", format!("{text:.64}")))
 }
 
-pub(super) fn as_number(state: &State<'_, '_>, value: &Value, column: usize) -> Outcome {
+/// With `as_ratio`, `38%` is 0.38.
+pub(super) fn as_number(
+    state: &State<'_, '_>,
+    value: &Value,
+    column: usize,
+    as_ratio: bool,
+) -> Outcome {
     state.consume_fuel(CELL_FUEL)?;
     let row = state.lookup(VALUES).unwrap_or_default();
     match (
@@ -118,10 +132,13 @@ pub(super) fn as_number(state: &State<'_, '_>, value: &Value, column: usize) -> 
         row.downcast_object_ref::<RowValues>(),
     ) {
         (Some(text), _) if text.is_empty() || notation::is_missing(text) => Ok(Value::UNDEFINED),
+        (Some(text), Some(row)) if as_ratio && text.contains('%') => {
+            Ok(ratio(&row.number(text, column)?))
+        }
         (Some(text), Some(row)) => row.number(text, column),
         _ if matches!(value.kind(), ValueKind::Seq | ValueKind::Iterable) => value
             .try_iter()?
-            .map(|item| as_number(state, &item, column))
+            .map(|item| as_number(state, &item, column, as_ratio))
             .collect(),
         _ => Ok(value.clone()),
     }

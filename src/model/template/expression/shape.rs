@@ -9,8 +9,9 @@ use serde_json::Value as Json;
 use super::context::deferred_error;
 use super::types::Type;
 use crate::composition::{Violation, ViolationCode};
-use crate::template::cells::is_rejected_error;
 use crate::template::fields::unknown;
+use crate::template::formula_errors::{IS_FORMULA_ERROR, is_formula_error};
+use crate::template::notation::without_formula;
 
 /// What the values at one place of all rows have been. The default is text.
 #[derive(Debug, Clone, Default)]
@@ -102,11 +103,14 @@ pub(super) fn number(value: &Json) -> Value {
 
 /// A cell of CSV.
 pub(super) fn cell(text: &str) -> Value {
-    match text.trim() {
-        "" => Value::UNDEFINED,
-        error if is_rejected_error(error) => {
-            deferred_error(format!("{error:?} is the error of a spreadsheet formula"))
-        }
-        _ => text.into(),
+    match without_formula(text) {
+        text if text.trim().is_empty() => Value::UNDEFINED,
+        text => text.into(),
     }
+}
+
+/// A value that fails the expressions that read it, if `text` is the error of a formula.
+pub(super) fn formula_error(text: &str) -> Option<Value> {
+    let text = text.trim();
+    is_formula_error(text).then(|| deferred_error(format!("{text:?} {IS_FORMULA_ERROR}")))
 }

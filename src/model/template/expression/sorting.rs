@@ -1,20 +1,19 @@
-//! The filters `sort` and `unique`. The keys of a list decide together whether they are dates, times or text.
+//! The filters `sort` and `unique`.
 
-use std::cell::LazyCell;
 use std::collections::HashSet;
 
 use icu_casemap::CaseMapper;
-use icu_datetime::input::Time;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use minijinja::value::Rest;
-use minijinja::{State, Value};
+use minijinja::{Error, State, Value};
 
 use super::calendar::{Moment, PARSE_FUEL};
-use super::context::{locale, to_json};
+use super::comparisons;
+use super::context::{calendar, to_json};
 use super::dates::{self, Order};
-use super::filters::{MONTH_NAMES_FUEL, Outcome, charge_bytes, invalid, keyed};
-use super::{comparisons, text_order, times};
-use crate::template::format::{self, CivilDate};
+use super::filters::{Outcome, charge_bytes, invalid, keyed};
+use super::ranking::{Ranking, Unordered};
+use crate::template::notation;
 
 const FUEL_PER_ITEM: u64 = 4;
 
@@ -30,12 +29,6 @@ enum Key {
     Alphabetical {
         unaccented: String,
         accented: String,
-    },
-    Chronological {
-        date: Option<CivilDate>,
-        time: Option<Time>,
-        /// Orders the seconds of a minute.
-        text: Option<Value>,
     },
 }
 
@@ -63,48 +56,63 @@ pub(super) fn sort(state: &State<'_, '_>, list: &Value, Rest(arguments): Rest<Va
         values.push(value);
     }
     let is_exact = order.is_none() && case_sensitive.is_some_and(Value::is_true);
-    let indices = sorted_indices(state, values, direction, is_exact, order)?;
+    comparisons::unify(state, &mut values)?;
+    if !is_exact {
+        rank(state, &mut values, order)?.map_err(|problem| unordered(&problem))?;
+    }
+    let indices = sorted_indices(&values, direction, is_exact);
     Ok(indices
         .into_iter()
         .map(|index| items[index].clone())
         .collect())
 }
 
-/// The indices of `values` in their order. With `is_exact`, texts are ordered by code point.
-pub(super) fn sorted_indices(
+/// Replaces texts by keys that have their order, if they are all numbers, dates or the like.
+pub(super) fn rank(
     state: &State<'_, '_>,
-    mut values: Vec<Value>,
-    direction: Direction,
-    is_exact: bool,
+    values: &mut Vec<Value>,
     order: Option<Order>,
-) -> Outcome<Vec<usize>> {
-    let is_descending = direction == Direction::Descending;
-    comparisons::unify(state, &mut values)?;
-    let keys = if is_exact {
-        values.iter().map(exact_key).collect()
-    } else {
-        chronological_keys(state, &values, order)?
-            .unwrap_or_else(|| values.iter().map(alphabetical_key).collect())
+) -> Outcome<Result<(), Unordered>> {
+    let texts = values
+        .iter()
+        .map(|value| value.as_str().or(value.is_undefined().then_some("")));
+    let Some(texts) = texts.collect::<Option<Vec<&str>>>() else {
+        return Ok(Ok(()));
     };
-    let mut pairs = Vec::from_iter(keys.into_iter().zip(0..values.len()));
+    let parsed = texts.iter().filter(|text| text.contains(char::is_numeric));
+    state.consume_fuel(PARSE_FUEL * parsed.count() as u64)?;
+    let keys = Ranking::new(&calendar(state), order).keys(&texts);
+    Ok(keys.map(|keys| {
+        if let Some(keys) = keys {
+            *values = keys;
+        }
+    }))
+}
+
+pub(super) fn unordered(problem: &Unordered) -> Error {
+    let cause = match problem {
+        Unordered::Date(text) => format!(
+            "cannot sort by date: '{text}' is ambiguous or invalid; write it like 2026-03-05, or state the order 'dmy', 'mdy' or 'ymd', as in sort(order='dmy')"
+        ),
+        Unordered::Other(message) => format!("cannot sort: {message}"),
+    };
+    invalid(format!("{cause}; sort(case_sensitive=true) sorts as text"))
+}
+
+/// The indices of `values` in their order. With `is_exact`, texts are ordered by code point.
+pub(super) fn sorted_indices(values: &[Value], direction: Direction, is_exact: bool) -> Vec<usize> {
+    let key = if is_exact {
+        exact_key
+    } else {
+        alphabetical_key
+    };
+    let mut pairs = Vec::from_iter(values.iter().map(key).zip(0..));
     pairs.sort_by(|(one, _), (other, _)| match (one, other) {
-        (Some(one), Some(other)) if is_descending => other.cmp(one),
+        (Some(one), Some(other)) if direction == Direction::Descending => other.cmp(one),
         (Some(one), Some(other)) => one.cmp(other),
         _ => one.is_none().cmp(&other.is_none()),
     });
-    let indices = pairs.iter().map(|(_, index)| *index);
-    if !is_exact {
-        let mut ascending = Vec::from_iter(indices.clone().map(|index| &values[index]));
-        if is_descending {
-            ascending.reverse();
-        }
-        text_order::check(
-            state,
-            ascending.windows(2).map(|pair| [pair[0], pair[1]]),
-            order,
-        );
-    }
-    Ok(indices.collect())
+    pairs.into_iter().map(|(_, index)| index).collect()
 }
 
 /// The first item with each key. Null keys are skipped.
@@ -125,11 +133,13 @@ pub(super) fn unique(
     Ok(items.into())
 }
 
-/// What equal keys share.
+/// What equal keys share. Outer spaces and the Unicode normalisation form of a text do not count.
 pub(super) fn identity(key: &Value, is_case_sensitive: bool) -> String {
-    match (key.downcast_object_ref::<Moment>(), key.as_str()) {
+    let text = key.as_str().map(notation::as_key);
+    match (key.downcast_object_ref::<Moment>(), text) {
         (Some(moment), _) => moment.instant.to_string(),
-        (_, Some(text)) if !is_case_sensitive => CaseMapper::new().fold_string(text).into_owned(),
+        (_, Some(text)) if is_case_sensitive => format!("\"{text}"),
+        (_, Some(text)) => format!("\"{}", CaseMapper::new().fold_string(&text)),
         _ => to_json(key).to_string(),
     }
 }
@@ -164,60 +174,4 @@ fn alphabetical_key(value: &Value) -> Option<Key> {
         unaccented,
         accented: accented.into_owned(),
     })
-}
-
-/// The keys of a list that has an `order`, mostly dates, or only times. A blank counts as null.
-fn chronological_keys(
-    state: &State<'_, '_>,
-    values: &[Value],
-    order: Option<Order>,
-) -> Outcome<Option<Vec<Option<Key>>>> {
-    let month_names = LazyCell::new(|| format::month_names(&locale(state)));
-    let months = || Vec::clone(&month_names);
-    let settled = LazyCell::new(|| dates::settled_order(values.iter().filter_map(Value::as_str)));
-    let mut keys = Vec::new();
-    let mut date_count = 0;
-    let mut time_count = 0;
-    let mut unreadable = None;
-    for value in values {
-        let text = match value.as_str().map(str::trim) {
-            Some(text) if !text.is_empty() => text,
-            None if !value.is_undefined() => return Ok(None),
-            _ => {
-                keys.push(None);
-                continue;
-            }
-        };
-        let mut date = None;
-        let mut time = None;
-        if text.contains(char::is_numeric) {
-            state.consume_fuel(PARSE_FUEL)?;
-            date = dates::parse(text, order, months).ok();
-            time = times::read(text, months).map(|clock| clock.time);
-            if date.is_some() || dates::is_date(text, months) {
-                date = date.or_else(|| dates::parse(text, order.or_else(|| *settled), months).ok());
-                date_count += 1;
-            } else if time.is_some() {
-                time_count += 1;
-            }
-        }
-        if date.is_none() || (time.is_none() && text.contains(':')) {
-            unreadable.get_or_insert(text);
-        }
-        let text = time.map(|_| value.clone());
-        keys.push(Some(Key::Chronological { date, time, text }));
-    }
-    if LazyCell::get(&month_names).is_some() {
-        state.consume_fuel(MONTH_NAMES_FUEL)?;
-    }
-    let count = keys.iter().flatten().count();
-    if order.is_none() && date_count <= count / 2 {
-        return Ok((time_count == count).then_some(keys));
-    }
-    match unreadable {
-        Some(text) => Err(invalid(format!(
-            "cannot sort by date: '{text:.40}' is ambiguous or invalid; write it like 2026-03-05, or give sort the order 'dmy', 'mdy' or 'ymd', as in sort(order='dmy'); sort(case_sensitive=true) sorts as text"
-        ))),
-        None => Ok(Some(keys)),
-    }
 }

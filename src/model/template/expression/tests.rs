@@ -270,19 +270,17 @@ fn only_unformatted_numbers_and_unread_jinja_are_reported() {
 }
 
 #[test]
-fn whitespace_control_and_unused_plural_forms_warn_once() {
+fn unused_plural_forms_warn_once() {
     let zero = "{{ n|plural(zero='none', other='#') }}";
     let few = "{{ n|plural(few='some', other='#') }}";
     let varying = "{{ 'en' if n else 'pl' }}";
     for (locale, field, text, expected) in [
-        ("en", "text", "a {{- n }} {{- n }}", Some("negates")),
-        ("en", "if", "{{- n > 0 }}", Some("negates")),
         ("en", "text", r"{{ -n }} {{-n}} {{ - n }} \{{- n }}", None),
-        ("en", "text", zero, Some("form zero")),
+        ("en", "text", zero, None),
         ("en", "text", few, Some("form few")),
         ("ar", "text", zero, None),
         ("ja", "text", "{{ n|plural('#', '#') }}", None),
-        (varying, "text", zero, Some("form zero")),
+        (varying, "text", zero, None),
         (varying, "text", few, None),
     ] {
         let element = json!({"type": "text", "time": "{{ loop.index }}", field: text});

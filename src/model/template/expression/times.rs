@@ -33,7 +33,7 @@ pub(super) struct Clock {
 }
 
 /// The hours east of UTC for the zones of RFC 5322, and those of Central Europe.
-fn named_offset(zone: &str) -> Option<i32> {
+pub(super) fn named_offset(zone: &str) -> Option<i32> {
     Some(match zone {
         "Z" | "z" | "UT" | "UTC" | "GMT" => 0,
         "CET" | "MEZ" => 1,
@@ -45,6 +45,15 @@ fn named_offset(zone: &str) -> Option<i32> {
         "PST" => -8,
         _ => return None,
     })
+}
+
+/// Whether `name` stands for the zone with this `abbreviation`, as `ET` does for `EST` and `EDT`.
+pub(super) fn is_name_of(name: &str, abbreviation: &str) -> bool {
+    match (name.as_bytes(), abbreviation.as_bytes()) {
+        (b"MEZ", b"CET") | (b"MESZ", b"CEST") => true,
+        ([region, b'T'], [own, b'S' | b'D', b'T']) => region == own,
+        _ => name == abbreviation,
+    }
 }
 
 /// The zone's name in a time that has no numeric offset.
