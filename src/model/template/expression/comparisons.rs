@@ -174,7 +174,15 @@ fn is_in(state: &State<'_, '_>, wanted: &Value, container: &Value) -> Outcome<bo
 fn extreme(state: &State<'_, '_>, pairs: Vec<(Value, Value)>, wanted: Ordering) -> Outcome {
     let (mut keys, items): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
     unify(state, &mut keys)?;
-    sorting::rank(state, &mut keys, None)?.map_err(|problem| sorting::unordered(&problem))?;
+    let texts = keys.iter().filter_map(Value::as_str);
+    let count = texts.filter(|text| !text.trim().is_empty()).count();
+    // A single text needs no order.
+    if count > 0
+        && let Err(problem) = sorting::rank(state, &mut keys, None)?
+        && count > 1
+    {
+        return Err(sorting::unordered(&problem));
+    }
     let present = (0..keys.len()).filter(|index| !keys[*index].is_undefined());
     let best = present.reduce(|best, next| {
         if keys[next].cmp(&keys[best]) == wanted {

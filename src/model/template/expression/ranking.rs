@@ -196,7 +196,7 @@ impl<'a> Ranking<'a> {
         };
         let mut others = texts.iter().filter(|text| self.number(text).is_none());
         let first = others.next().filter(|text| is_quantity(text))?;
-        others.all(|text| is_quantity(text)).then_some(first)
+        (texts.len() > 1 && others.all(|text| is_quantity(text))).then_some(first)
     }
 
     /// The instants of dates. Ambiguous ones must rank alike in every order of day and month that fits them all.
