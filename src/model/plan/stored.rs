@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 34;
+pub const VERSION: u32 = 35;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                34,
-                "ed95aa1a1b2128edd9ddcd358673dace9a908018954d39380cf30ce7f588d824"
+                35,
+                "c4f8d9a714e1d635870232546f122033f6f2914a0e4227a38bd01a077589a359"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );
