@@ -32,7 +32,7 @@ pub enum Experiment {
     NodeBroken,
     /// No worker has the memory for a composition: it fails after three attempts, and costs no node its work.
     Poison,
-    /// An origin limits its rate, two links are broken, a node lacks an encoder, and a render kills its node: all other
+    /// An origin limits its rate, a batch has broken links, a node lacks an encoder, and a render kills its node: all other
     /// renders complete.
     MixedFaults,
     /// The disk of the leading coordinator is filled by somebody else: another one leads.

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 /// A spreadsheet runs a cell that starts with one of these.
 const FORMULA_STARTS: [char; 6] = ['=', '+', '-', '@', '\t', '\r'];
-/// Where the decimal mark is a comma, a spreadsheet starts a cell after this, even within quotes.
-const OTHER_DELIMITER: char = ';';
+/// Where the decimal mark is a comma, a spreadsheet starts a cell or a row after these, even within quotes.
+const CELL_ENDS: [char; 3] = [';', '\r', '\n'];
 
 /// Text that looks escaped already is escaped too, so that reading a manifest restores every cell.
 fn needs_apostrophe(part: &str) -> bool {
@@ -14,15 +14,16 @@ fn needs_apostrophe(part: &str) -> bool {
 }
 
 fn escaped(text: &str) -> String {
-    let parts = text.split_inclusive(OTHER_DELIMITER);
+    let parts = text.split_inclusive(CELL_ENDS);
+    let is_formula = |part: &str| needs_apostrophe(part) && part != "\r";
     parts
-        .flat_map(|part| [if needs_apostrophe(part) { "'" } else { "" }, part])
+        .flat_map(|part| [if is_formula(part) { "'" } else { "" }, part])
         .collect()
 }
 
 /// A manifest's cell without the apostrophes that protect it from spreadsheets.
 pub(super) fn unescaped(cell: &str) -> String {
-    let parts = cell.split_inclusive(OTHER_DELIMITER).map(|part| {
+    let parts = cell.split_inclusive(CELL_ENDS).map(|part| {
         let rest = part.strip_prefix('\'');
         rest.filter(|rest| needs_apostrophe(rest)).unwrap_or(part)
     });
@@ -94,12 +95,15 @@ mod tests {
     }
 
     #[test]
-    fn a_formula_after_a_semicolon_is_escaped_and_read_back() {
+    fn a_formula_after_a_semicolon_or_line_break_is_escaped_and_read_back() {
         for (cell, expected) in [
             ("a;=1+1", "a;'=1+1"),
             ("=a;+b;-c;@d;\te;f", "'=a;'+b;'-c;'@d;'\te;f"),
             ("a;'=1", "a;''=1"),
             ("a;\"=1\"", "a;'\"=1\""),
+            ("a\r\n=1\n@b\r+c", "a\r\n'=1\n'@b\r'+c"),
+            ("a\r\n\r\nb\n\nc", "a\r\n\r\nb\n\nc"),
+            ("\r=1\n'\r", "\r'=1\n''\r"),
             ("a; b;;'c;", "a; b;;'c;"),
             ("a=1;b-2", "a=1;b-2"),
         ] {
