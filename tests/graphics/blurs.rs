@@ -1,9 +1,12 @@
 //! `filter_blur` against a numerical Gaussian.
 
+use framelane::render::Graph;
+use framelane::render::offscreen::stages;
 use serde_json::{Value, json};
 
 use super::{canvas, frame, on_all_backends, shape, with};
-use crate::support::golden::{Pixels, against_reference, drawn, staged_at};
+use crate::support::backends::each_backend;
+use crate::support::golden::{Pixels, staged_at};
 
 /// The green channel of `sharp` after a Gaussian blur, with black beyond the frame.
 fn gaussian(sharp: &Pixels, sigma: f64) -> Vec<f64> {
@@ -98,6 +101,25 @@ fn a_layer_far_beyond_the_canvas_is_cropped_on_every_backend() {
     ];
     for look in looks {
         let (scene, pictures) = staged_at(&canvas(&[with(large.clone(), &look)]), 10);
-        against_reference("cropped", &scene, &pictures, &drawn(&scene, &pictures));
+        let cropped = Graph::whole(&scene, &pictures);
+        let mut whole = cropped.clone();
+        let draw = &mut whole.draws[0];
+        (draw.stages, draw.placement) =
+            stages(scene.layers().next().unwrap(), &pictures[0]).unwrap();
+        assert!(
+            cropped.draws[0].bytes(&pictures) < draw.bytes(&pictures),
+            "{look}"
+        );
+        each_backend(|backend| {
+            let [actual, expected] = [&cropped, &whole]
+                .map(|graph| Pixels::of(&backend.draw(graph, &pictures).unwrap()));
+            let pairs = actual.bytes.iter().zip(&expected.bytes);
+            let difference = pairs.map(|(a, b)| a.abs_diff(*b)).max();
+            assert!(
+                difference <= Some(1),
+                "{look} on {}: {difference:?}",
+                backend.fingerprint()
+            );
+        });
     }
 }
