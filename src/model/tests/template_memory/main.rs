@@ -197,7 +197,8 @@ fn empty_cells_at_the_end_of_a_line_are_not_stored() {
     let template = Template::new(request, Dialect::Native).unwrap();
     // The parser has an offset for each cell of the current line.
     for (lines, max_factor) in [(500, 5), (2, 12)] {
-        let csv = format!("a{}\n", ",".repeat(1_000_000 / lines)).repeat(lines);
+        let line = |cell| format!("{cell}{}\n", ",".repeat(1_000_000 / lines));
+        let csv = line("a") + &line("b").repeat(lines - 1);
         let read = || {
             let rows: Vec<Row> = read_rows(RowSource::Text(csv.as_bytes(), None), &template);
             assert_eq!(rows.len(), lines - 1);
