@@ -371,8 +371,12 @@ async fn an_opening_in_another_language_gets_its_words() -> Result<()> {
     let task = transcribed(&api, &json!({"source_url": origin.url("both.wav")})).await?;
     let transcript = result(&api, &task).await?;
     let text = transcript["text"].as_str().unwrap();
+    // Contractions and punctuation differ between CPUs.
+    let words = transcript["words"].as_array().unwrap().iter();
+    let opening = words.filter(|word| word["start"].as_u64() < Some(3000));
+    let opening = Vec::from_iter(opening.filter_map(|word| word["text"].as_str())).join(" ");
     assert!(
-        text.starts_with("If you would like to") && text.contains("usted desea"),
+        opening.contains("If you") && opening.contains("like to") && text.contains("usted desea"),
         "{transcript}"
     );
     Ok(())
