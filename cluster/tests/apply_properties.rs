@@ -10,7 +10,9 @@ use std::collections::BTreeSet;
 
 use cluster::State;
 use cluster::command::{Command, Granted, Outcome, Stamped};
-use cluster::model::{DestinationStatus, Epoch, EventKind, LogIndex, LogTime, Subject, TaskKind};
+use cluster::model::{
+    Cause, DestinationStatus, Epoch, EventKind, LogIndex, LogTime, Subject, TaskKind,
+};
 use cluster::state::TaskPhase;
 use cluster::state::invariants;
 use history::{Step, any_history};
@@ -152,7 +154,19 @@ proptest! {
             if matches!(command, Command::ReopenTasks { .. } | Command::Replan { .. }) {
                 return Ok(());
             }
+            let reports = match command {
+                Command::Round(round) => &round.reports[..],
+                _ => &[],
+            };
             for (id, job) in &before.jobs {
+                // A job that leaves a failing fingerprint is prepared again.
+                let blames_fingerprint = reports.iter().any(|report| {
+                    report.task.job == *id
+                        && report.result.as_ref().is_err_and(|failure| failure.cause() == Some(Cause::Fingerprint))
+                });
+                if blames_fingerprint && after.jobs.get(id).is_some_and(|now| now.plan.is_none()) {
+                    continue;
+                }
                 for (kind, task) in &job.tasks {
                     let (TaskPhase::Done(_), Some(now)) = (&task.phase, after.jobs.get(id)) else {
                         continue;
