@@ -7,12 +7,26 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::Elements;
+use crate::composition::fields::object::{BUCKETS, bucket};
 
 /// The fields of all element types, sorted.
 static NAMES: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
     let fields = Elements::TABLES.iter().flat_map(|table| table.fields());
     Vec::from_iter(BTreeSet::from_iter(fields.map(|field| field.name)))
 });
+
+/// The position of `name` in [`NAMES`]. Every row of a batch looks up all fields of its elements.
+fn bit(name: &str) -> Option<usize> {
+    static BY_BUCKET: LazyLock<[Vec<(&str, usize)>; BUCKETS]> = LazyLock::new(|| {
+        let mut buckets = [const { Vec::new() }; BUCKETS];
+        for (bit, name) in NAMES.iter().enumerate() {
+            buckets[bucket(name)].push((*name, bit));
+        }
+        buckets
+    });
+    let mut candidates = BY_BUCKET[bucket(name)].iter();
+    candidates.find_map(|(own, bit)| (*own == name).then_some(*bit))
+}
 
 /// A set of fields, with one bit for each. A field that is `null` is not stated.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -22,7 +36,7 @@ impl Stated {
     pub(super) fn of(fields: &Map<String, Value>) -> Self {
         let mut stated = Self::default();
         for (name, value) in fields {
-            if let Ok(bit) = NAMES.binary_search(&name.as_str()) {
+            if let Some(bit) = bit(name) {
                 stated.0[bit / 64] |= u64::from(!value.is_null()) << (bit % 64);
             }
         }
@@ -31,9 +45,9 @@ impl Stated {
 
     /// Whether it has the field `name`. In a debug build, a name that no element has is a panic.
     pub(crate) fn has(self, name: &str) -> bool {
-        let bit = NAMES.binary_search(&name);
-        debug_assert!(bit.is_ok(), "no element has the field {name}");
-        bit.is_ok_and(|bit| self.0[bit / 64] >> (bit % 64) & 1 == 1)
+        let bit = bit(name);
+        debug_assert!(bit.is_some(), "no element has the field {name}");
+        bit.is_some_and(|bit| self.0[bit / 64] >> (bit % 64) & 1 == 1)
     }
 
     /// Whether it has none of `names`.

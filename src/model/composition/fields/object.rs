@@ -345,8 +345,16 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
 
 /// One bit that depends on the length and the first letter of a name.
 fn sieve_bit(name: &str) -> u128 {
+    1 << bucket(name)
+}
+
+/// The number of values of [`bucket`].
+pub(crate) const BUCKETS: usize = 128;
+
+/// A cheap hash of a field's name.
+pub(crate) fn bucket(name: &str) -> usize {
     match name.as_bytes() {
-        [first, rest @ ..] => 1 << ((usize::from(*first) * 13 + rest.len()) % 128),
+        [first, rest @ ..] => (usize::from(*first) * 13 + rest.len()) % BUCKETS,
         [] => 0,
     }
 }
