@@ -1,6 +1,7 @@
 //! Shapes, gradients, masks, text options and animation, as drawn.
 
 mod aiming;
+mod aiming_drawn;
 mod blocks;
 mod blurs;
 mod caption_box;

@@ -15,9 +15,9 @@ object! {
         /// `id` of a visual element. For `x` and `y`, it is in the same list or inside one of that list's elements. For `focus`,
         /// it is inside the scene or box.
         of: String, required = NAME;
-        /// The point's distance from the left edge of that element's box, in pixels or percent of its width.
+        /// The point's distance from the left edge of that element, in pixels or percent of its width.
         x_anchor: Length, or "\"50%\"" = POSITION;
-        /// The point's distance from the top edge of that element's box, in pixels or percent of its height.
+        /// The point's distance from the top edge of that element, in pixels or percent of its height.
         y_anchor: Length, or "\"50%\"" = POSITION;
     }
 }

@@ -1,9 +1,9 @@
 //! The values of `x`, `y` and `focus` that are points on other elements.
 
+use super::poses::{DrawnPose, Space};
 use crate::composition::aim::{Aim, AimedField};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Keyframe, Length, Visual};
-use crate::scene::Rect;
+use crate::composition::{Aspect, Element, Keyframe, Length, Visual};
 use crate::timeline::Timeline;
 
 type Point = (f64, f64);
@@ -72,51 +72,40 @@ impl Timeline {
         Some((mix(from.0, to.0), mix(from.1, to.1)))
     }
 
-    /// The point of `aim` in the follower's container. `None`: the target has no box, or the point is behind the camera.
+    /// The point of `aim` in the follower's coordinates. `None`: the target has no box, or the point is behind the camera.
     fn target_point(&self, follower: &Element, aim: &Aim, at: MediaTime) -> Option<Point> {
         let target = self.composition.element(&aim.target.of)?;
-        let container = aim.field.container(follower);
-        let mut inner = None;
-        for element in self.lineage(target) {
-            // Outside its time, an element holds its pose.
-            let at = self.nearest_moment(element, at)?;
-            let posed = self.posed(element, at)?;
-            let in_box = match inner {
-                None => anchor(aim, element.visual()?, posed.size),
-                Some(point) => {
-                    let (x, y) = self
-                        .scene_zoom(element, at)
-                        .map_or(point, |zoom| zoom.apply(point));
-                    let seen = posed.camera.sees(Rect { x, y, ..Rect::UNIT }, posed.size);
-                    (seen.x, seen.y)
-                }
-            };
-            let is_outermost = element.common().parent == container;
-            // The groups of the follower's own list apply afterwards.
-            let transform = if is_outermost && aim.field != AimedField::Focus {
-                posed.transform
-            } else {
-                posed.transform.then(&posed.groups)
-            };
-            let (x, y) = transform.apply(in_box);
-            if transform.weight(in_box) <= 0.0 || !(x + y).is_finite() {
-                return None;
-            }
-            if is_outermost {
-                return Some((x, y));
-            }
-            inner = Some((x, y));
-        }
-        None
+        let space = match aim.field {
+            AimedField::X | AimedField::Y => Space::Follower(follower),
+            AimedField::Focus => Space::Content(Some(follower.index)),
+        };
+        let pose = self.drawn_pose(target, space, at)?;
+        let in_box = anchor(aim, target, &pose)?;
+        let (x, y) = pose.transform.apply(in_box);
+        (pose.transform.weight(in_box) > 0.0 && (x + y).is_finite()).then_some((x, y))
     }
 }
 
-/// The point of `aim` in the target's content. A flip mirrors that, but not the box that anchors refer to.
-fn anchor(aim: &Aim, target: &Visual, (width, height): Point) -> Point {
-    let x = aim.target.x_anchor.pixels(width);
-    let y = aim.target.y_anchor.pixels(height);
-    (
-        if target.flip_horizontal { width - x } else { x },
-        if target.flip_vertical { height - y } else { y },
-    )
+/// The point of `aim` in the target's box. Anchors refer to a size that the request states or a border shows, and otherwise
+/// to the content.
+fn anchor(aim: &Aim, target: &Element, pose: &DrawnPose) -> Option<Point> {
+    let visual = target.visual()?;
+    let common = target.common();
+    let is_boxed = |field: &str, aspect: Aspect| {
+        common.stated.has(field) || common.animates(&[aspect]) || visual.border_color.is_some()
+    };
+    let [mut left, mut top, mut right, mut bottom] = pose.content;
+    if is_boxed("width", Aspect::Width) {
+        (left, right) = (0.0, pose.size.0);
+    }
+    if is_boxed("height", Aspect::Height) {
+        (top, bottom) = (0.0, pose.size.1);
+    }
+    let x = aim.target.x_anchor.pixels(right - left);
+    let y = aim.target.y_anchor.pixels(bottom - top);
+    // A flip mirrors the content, but not the anchors.
+    Some((
+        if visual.flip_horizontal { right - x } else { left + x },
+        if visual.flip_vertical { bottom - y } else { top + y },
+    ))
 }

@@ -27,5 +27,6 @@ pub(super) mod span_index;
 pub(super) mod stack;
 pub(super) mod steady_text;
 pub(super) mod text_units;
+pub(super) mod transition_moves;
 pub(super) mod transitions;
 pub(super) mod zoom;

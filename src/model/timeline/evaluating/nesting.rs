@@ -50,7 +50,8 @@ impl View {
         (f64::from(self.size.0), f64::from(self.size.1))
     }
 
-    fn transform(self) -> Homography {
+    /// From the layout to pixels.
+    pub(crate) fn transform(self) -> Homography {
         Homography {
             a: self.scale * self.squeeze.0,
             d: self.scale * self.squeeze.1,

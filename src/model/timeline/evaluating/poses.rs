@@ -1,52 +1,148 @@
-//! Where an element's box is in its parent at any time, whether it is drawn then or not.
+//! Where an element's box is at any time, whether it is drawn then or not.
 
 use shaders::pose::Pose;
 
-use super::drawn::{Edges, drawn};
-use super::layout::{self, Placement};
+use super::drawn::{Edges, background, both, clipped, drawn, of_rect};
+use super::evaluate::content_area;
+use super::layout::{self, Natural, Placement};
 use super::motions::Moving;
 use super::{looks, offset_path};
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Visual};
-use crate::scene::{Camera, Homography};
+use crate::composition::{Element, Fit, Letterbox, Visual};
+use crate::scene::{Camera, Homography, Rect};
 use crate::timeline::Timeline;
+use crate::timeline::captioning::cues::Written;
 use crate::timeline::resolving::flex::drawing::Viewport;
 
-/// An element's box at one time.
+/// An element's box in its parent at one time.
 pub(crate) struct Posed {
     pub(crate) size: (f64, f64),
+    /// Its lines or its contained picture in the box. Anything else fills the box.
+    content: Edges,
     /// From the box to the parent, with keyframes, path and motions.
     pub(crate) transform: Homography,
     /// What the element's groups do afterwards.
     pub(crate) groups: Homography,
     /// The Ken Burns motion of its content.
-    pub(crate) camera: Camera,
+    camera: Camera,
+}
+
+/// An element's box after all transforms around it.
+pub(crate) struct DrawnPose {
+    pub(crate) size: (f64, f64),
+    /// As in [`Posed`].
+    pub(crate) content: Edges,
+    /// From the box to a [`Space`].
+    pub(crate) transform: Homography,
+}
+
+/// The coordinates of a [`DrawnPose`].
+#[derive(Clone, Copy)]
+pub(crate) enum Space<'a> {
+    /// The content of the scene with this index before its zoom, or the canvas.
+    Content(Option<usize>),
+    /// Those of this element's `x` and `y`. What moves it along with the posed element is left out, so that it applies once.
+    Follower(&'a Element),
 }
 
 impl Timeline {
+    /// The pose of `element` through its groups, transitions and scenes. Outside its time, each of those holds its pose.
+    /// `None`: it has no box, or is not within `space`.
+    pub(crate) fn drawn_pose(
+        &self,
+        element: &Element,
+        space: Space<'_>,
+        mut at: MediaTime,
+    ) -> Option<DrawnPose> {
+        let (container, follower) = match space {
+            Space::Content(scene) => (scene, None),
+            Space::Follower(follower) => (follower.common().parent, Some(follower)),
+        };
+        let lineage = self.lineage(element);
+        let lineage = Vec::from_iter(lineage.take_while(|part| Some(part.index) != container));
+        if lineage.last()?.common().parent != container {
+            return None;
+        }
+        if let Some(scene) = container.and_then(|index| self.composition.elements.get(index)) {
+            at = self.nearest_in(self.held_span(scene)?, at);
+        }
+        let followers_transition = follower.and_then(|one| self.moving_transition(one, at));
+        let mut outer = Homography::IDENTITY;
+        for part in lineage.into_iter().rev() {
+            let held = self.nearest_in(self.held_span(part)?, at);
+            // A transition plays the keyframes of its sides on, and holds their content.
+            let mut passages = self.passages_at(self.transition_frame(at));
+            let is_side = passages.any(|passage| passage.touches(part.index));
+            let time = if is_side { at } else { held };
+            let posed = self.posed(part, time)?;
+            let sibling = follower.filter(|_| part.common().parent == container);
+            // A transition that moves the follower takes the place of those in its list.
+            let moved = self.transition_move(part, at).filter(|(passage, _)| {
+                followers_transition.is_none_or(|own| sibling.is_none() && own != *passage)
+            });
+            let around = match (sibling, moved) {
+                (None, None) => posed.groups,
+                (None, Some((_, moved))) => posed.groups.then(&moved),
+                (Some(follower), None) => self.groups_between(part, follower, time)?,
+                (Some(follower), Some((_, moved))) => {
+                    let groups = self.inherited_or(follower, at, Some(Pose::REST))?.transform;
+                    let moved = groups.then(&moved).then(&groups.inverse()?);
+                    self.groups_between(part, follower, time)?.then(&moved)
+                }
+            };
+            let transform = posed.transform.then(&around).then(&outer);
+            if part.index == element.index {
+                return Some(DrawnPose {
+                    size: posed.size,
+                    content: posed.content,
+                    transform,
+                });
+            }
+            let seen = posed.camera.sees(Rect::UNIT, posed.size);
+            let camera = Homography {
+                a: seen.width,
+                d: seen.height,
+                e: seen.x,
+                f: seen.y,
+                ..Homography::IDENTITY
+            };
+            outer = self.through_zoom(part, time, camera.then(&transform));
+            at = held;
+        }
+        None
+    }
+
     /// `None`: its crops leave nothing of it, or its path has no point.
     pub(crate) fn posed(&self, element: &Element, at: MediaTime) -> Option<Posed> {
         let viewport = self.viewport(element, at);
         let animated = offset_path::follow(self, self.keyframed(element, at)?, at, || viewport)?;
-        let lines = self.written(element, at).map_or(0.0, |text| text.height());
+        let text = self.written(element, at);
+        let natural = self.natural(&animated, text.map_or(0.0, |text| text.height()))?;
         let placement = layout::place_in(
             animated.visual()?,
             self.canvas_at(element, Some(at)),
             viewport.size,
-            self.natural(&animated, lines)?,
+            natural,
         );
         let groups = self.inherited_or(element, at, Some(Pose::REST))?;
         let pose = self.pose(&animated, placement, &groups.rest, viewport, at);
+        let camera = pose.map_or(Camera::STILL, |pose| Camera {
+            zoom: pose.zoom,
+            pan: pose.pan,
+        });
+        let size = placement.size;
+        let content = match text {
+            Some(text) => lines_in_box(text, size),
+            None => picture_in_box(&animated, size, natural, camera),
+        };
         Some(Posed {
-            size: placement.size,
+            size,
+            content: content.unwrap_or([0.0, 0.0, size.0, size.1]),
             transform: pose.map_or(placement.transform, |pose| {
                 placement.moved(&pose, viewport.size)
             }),
             groups: groups.transform,
-            camera: pose.map_or(Camera::STILL, |pose| Camera {
-                zoom: pose.zoom,
-                pan: pose.pan,
-            }),
+            camera,
         })
     }
 
@@ -119,6 +215,30 @@ impl Timeline {
                 .bounds(canvas, extent),
         })
     }
+}
+
+/// A text's lines with their background. `None`: it has none, or they scroll through the box.
+fn lines_in_box(text: Written<'_>, size: (f64, f64)) -> Option<Edges> {
+    let Written { style, lines, .. } = text;
+    let [left, _, right, _] = lines.ink;
+    let top = style.top(size.1, lines.height);
+    let edges = [left, top, right, top + lines.height];
+    (left < right && style.marquee.is_none())
+        .then(|| both(edges, background(style, &lines, size).unwrap_or(edges)))
+}
+
+/// A contained video or image. `None`: it is none, or its letterbox fills the box.
+fn picture_in_box(
+    animated: &Element,
+    size: (f64, f64),
+    natural: Natural,
+    camera: Camera,
+) -> Option<Edges> {
+    if animated.fit() != Fit::Contain || animated.letterbox() != Letterbox::None {
+        return None;
+    }
+    let area = camera.sees(content_area(animated, size, natural)?, size);
+    Some(clipped(of_rect(area), size))
 }
 
 /// Only an image can zoom within its box. Any other element grows instead.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
 use shaders::clock::Clock;
 
-use super::drawn::{both, drawn};
+use super::drawn::{Edges, both, drawn};
 use super::layout;
 use super::looks;
 use super::nesting::View;
@@ -140,7 +140,12 @@ impl Timeline {
         let (from, to) = (element(passage.from)?, element(passage.to)?);
         let order = self.order_of(passage)?;
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
-        let part = view.of_rect(self.part_of(passage, from, to, at)?);
+        let (width, height) = self.canvas_at(from, Some(at));
+        let mut whole = [0.0, 0.0, width, height];
+        if let Some(parent) = self.composition.parent(from) {
+            whole = self.with_overflow(parent, at, whole);
+        }
+        let part = view.of_rect(self.part_of(passage, whole, at)?);
         let layer = |element| {
             let mut view = view;
             view.footage_time = self
@@ -178,20 +183,12 @@ impl Timeline {
         })
     }
 
-    /// The part of the canvas that both elements and their covers take at rest; all of it, if that is nearly all, or if
-    /// nothing of them is on it then.
-    fn part_of(
-        &self,
-        passage: &Passage,
-        from: &Element,
-        to: &Element,
-        at: MediaTime,
-    ) -> Option<Rect> {
+    /// The part of the `whole` canvas that both elements and their covers take at rest; all of it, if that is nearly all, or
+    /// if nothing of them is on it then.
+    pub(super) fn part_of(&self, passage: &Passage, whole: Edges, at: MediaTime) -> Option<Rect> {
+        let from = self.composition.elements.get(passage.from)?;
+        let to = self.composition.elements.get(passage.to)?;
         let canvas = self.canvas_at(from, Some(at));
-        let mut whole = [0.0, 0.0, canvas.0, canvas.1];
-        if let Some(parent) = self.composition.parent(from) {
-            whole = self.with_overflow(parent, at, whole);
-        }
         let [left, top, right, bottom] = whole;
         let bounds = |element: &Element| {
             if element.captions_url().is_some()

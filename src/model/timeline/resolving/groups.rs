@@ -91,17 +91,63 @@ impl Timeline {
         at: MediaTime,
         hidden: Option<Pose>,
     ) -> Option<Inherited> {
-        let (groups, canvas) = (&self.composition.groups, self.canvas_of(element));
-        let own = element
-            .common()
-            .id
-            .as_ref()
-            .and_then(|id| self.groups.members.get(id));
-        let chain = std::iter::successors(own, |member| {
+        self.inherited_from(self.memberships(element), element, at, hidden)
+    }
+
+    /// From where `target` is before its groups, to the `x` and `y` that put its sibling `follower` there. Groups around both
+    /// cancel, and the motions of the follower's other groups still play. `None`: those have a scale of 0.
+    pub(crate) fn groups_between(
+        &self,
+        target: &Element,
+        follower: &Element,
+        at: MediaTime,
+    ) -> Option<Homography> {
+        let is_unshared = |member: &&Membership| {
+            [target, follower]
+                .iter()
+                .any(|one| self.memberships(one).all(|own| own.group != member.group))
+        };
+        let apart = |element: &Element| {
+            let chain = self.memberships(element).take_while(is_unshared);
+            self.inherited_from(chain, element, at, Some(Pose::REST))
+        };
+        let mut of_target = apart(target)?.transform;
+        let mut of_follower = apart(follower)?.rest;
+        // A shared stack has an offset for each.
+        let [target_slot, follower_slot] = [target, follower].map(|element| {
+            let shared = self.memberships(element).find(|one| !is_unshared(one));
+            shared.map_or(Homography::IDENTITY, |member| member.transform)
+        });
+        if target_slot != follower_slot {
+            of_target = of_target.then(&target_slot);
+            of_follower = of_follower.then(&follower_slot);
+        }
+        Some(of_target.then(&of_follower.inverse()?))
+    }
+
+    /// That of `element`, then those of its groups.
+    fn memberships<'a>(
+        &'a self,
+        element: &Element,
+    ) -> impl Iterator<Item = &'a Membership> + use<'a> {
+        let groups = &self.composition.groups;
+        let id = element.common().id.as_ref();
+        let own = id.and_then(|id| self.groups.members.get(id));
+        let chain = std::iter::successors(own, move |member| {
             self.groups.members.get(&groups.get(member.group)?.id)
         });
+        chain.take(groups.len())
+    }
+
+    fn inherited_from<'a>(
+        &self,
+        mut chain: impl Iterator<Item = &'a Membership>,
+        element: &Element,
+        at: MediaTime,
+        hidden: Option<Pose>,
+    ) -> Option<Inherited> {
+        let (groups, canvas) = (&self.composition.groups, self.canvas_of(element));
         chain
-            .take(groups.len())
             .try_fold(Inherited::NONE, |inner, member| {
                 let (
                     group,
@@ -153,7 +199,16 @@ impl Timeline {
         ))
     }
 
-    pub(crate) fn lay_out_groups(&self) -> Groups {
+    pub(crate) fn lay_out_groups(&mut self) {
+        self.groups = self.group_layout();
+        // The extent of a member with targets depends on the groups of those.
+        let mut elements = self.composition.elements.iter();
+        if elements.any(|one| !one.aims().is_empty() && self.composition.is_grouped(one)) {
+            self.groups = self.group_layout();
+        }
+    }
+
+    fn group_layout(&self) -> Groups {
         let (groups, mut layout) = (&self.composition.groups, Groups::default());
         for root in groups.iter().filter(|root| {
             groups

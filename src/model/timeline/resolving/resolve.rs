@@ -188,7 +188,7 @@ impl Timeline {
         let overflowing = timeline.fit_texts(measure);
         timeline.text_boundaries = text_units::boundaries(&timeline, measure);
         auto_hold::find(&mut timeline, &requested, &open_ended, duration);
-        timeline.groups = timeline.lay_out_groups();
+        timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
         for passage in passages {
             let transition = &timeline
