@@ -13,7 +13,8 @@ fn dot(target: &Value) -> Value {
 }
 
 fn button(fields: &Value) -> Value {
-    let button = json!({"id": "button", "x": 70, "y": 40, "width": 16, "height": 16, "fill": "#0f0"});
+    let button =
+        json!({"id": "button", "x": 70, "y": 40, "width": 16, "height": 16, "fill": "#0f0"});
     shape(&with(button, fields))
 }
 
@@ -33,7 +34,8 @@ fn assert_on_button(composition: &Value, index: u64, tolerance: f64) {
 
 #[test]
 fn a_dot_is_on_a_member_of_any_group() {
-    let other = shape(&json!({"id": "other", "width": 50, "height": 20, "fill": "#00f", "z_index": -1}));
+    let other =
+        shape(&json!({"id": "other", "width": 50, "height": 20, "fill": "#00f", "z_index": -1}));
     let elements = canvas(&[dot(&json!({"of": "button"})), button(&json!({})), other]);
     let turned = json!({"translate": {"x": 0.2, "y": 0.1}, "scale": 1.5, "rotation_degrees": 20});
     let row = json!({"layout": {"direction": "row", "gap": 0.1}});
@@ -46,13 +48,20 @@ fn a_dot_is_on_a_member_of_any_group() {
         vec![group("g", &["other", "button"], &row)],
         vec![group("g", &["button"], &slide)],
         vec![group("g", &["dot"], &turned)],
-        vec![group("g", &["dot", "button"], &with(turned.clone(), &slide))],
+        vec![group(
+            "g",
+            &["dot", "button"],
+            &with(turned.clone(), &slide),
+        )],
         vec![group("g", &["dot", "other", "button"], &row)],
         vec![
             group("g", &["other", "button"], &row),
             group("all", &["dot", "g"], &with(turned.clone(), &slide)),
         ],
-        vec![group("g", &["other", "button"], &row), group("h", &["dot"], &turned)],
+        vec![
+            group("g", &["other", "button"], &row),
+            group("h", &["dot"], &turned),
+        ],
     ] {
         assert_on_button(&with(elements.clone(), &json!({"groups": groups})), 5, 0.3);
     }
@@ -65,7 +74,8 @@ fn a_followers_group_grows_around_the_point_on_a_stack() {
         {"id": "row", "member_ids": ["other", "button"], "layout": {"direction": "row"}},
         {"id": "callout", "member_ids": ["dot"], "animations": [{"custom": "grow", "duration": 1}]},
     ]);
-    let grow = json!({"name": "grow", "keyframes": [{"time": 0, "scale": 3}, {"time": 1, "scale": 1}]});
+    let grow =
+        json!({"name": "grow", "keyframes": [{"time": 0, "scale": 3}, {"time": 1, "scale": 1}]});
     let composition = with(
         canvas(&[dot(&json!({"of": "button"})), button(&json!({})), other]),
         &json!({"groups": groups, "custom_animations": {"element": [grow]}}),
@@ -77,11 +87,18 @@ fn a_followers_group_grows_around_the_point_on_a_stack() {
 fn joined(kind: &str, follower: Value, scenes: [(Value, Vec<Value>); 2]) -> Value {
     let [from, to] = scenes.map(|(fields, mut elements)| {
         elements.push(shape(&json!({"fill": "black"})));
-        with(json!({"type": "scene", "duration": 1, "elements": elements}), &fields)
+        with(
+            json!({"type": "scene", "duration": 1, "elements": elements}),
+            &fields,
+        )
     });
-    let [from, to] = [(from, "from"), (to, "to")].map(|(scene, id)| with(scene, &json!({"id": id})));
+    let [from, to] =
+        [(from, "from"), (to, "to")].map(|(scene, id)| with(scene, &json!({"id": id})));
     let transition = json!({"type": kind, "duration": 1, "from_id": "from", "to_id": "to"});
-    with(canvas(&[follower, from, to]), &json!({"transitions": [transition]}))
+    with(
+        canvas(&[follower, from, to]),
+        &json!({"transitions": [transition]}),
+    )
 }
 
 #[test]
@@ -90,12 +107,18 @@ fn a_dot_goes_through_a_transition_with_its_target() {
     let empty = |fields: &Value| (fields.clone(), Vec::new());
     let showing = |fields: &Value, own: &Value| (fields.clone(), vec![button(own)]);
     let none = json!({});
-    for (kind, index) in [("push_left", 10), ("slide_down", 12), ("push_up", 11), ("cube", 11)] {
+    for (kind, index) in [
+        ("push_left", 10),
+        ("slide_down", 12),
+        ("push_up", 11),
+        ("cube", 11),
+    ] {
         let scenes = [empty(&none), showing(&none, &none)];
         assert_on_button(&joined(kind, aiming.clone(), scenes), index, 0.4);
     }
     // The scene that leaves holds its last frame, although its button would move on.
-    let moving = json!({"keyframes": {"y": [{"time": 0, "value": 20}, {"time": 2, "value": 80}]}, "x": 20});
+    let moving =
+        json!({"keyframes": {"y": [{"time": 0, "value": 20}, {"time": 2, "value": 80}]}, "x": 20});
     let scenes = [showing(&none, &moving), empty(&none)];
     assert_on_button(&joined("push_right", aiming.clone(), scenes), 11, 0.3);
     // A transition between insets moves them by their own size.
@@ -105,7 +128,10 @@ fn a_dot_goes_through_a_transition_with_its_target() {
     // A shape that starts with footage is carried by the transition already.
     let cover = with(aiming, &json!({"time": 1, "duration": 1}));
     let footage = json!({"type": "image", "source_url": "http://host/quad.png", "duration": 1, "color_overlay": "#00f", "fit": "fill"});
-    let scenes = [empty(&none), (none.clone(), vec![button(&json!({"x": 30})), footage])];
+    let scenes = [
+        empty(&none),
+        (none.clone(), vec![button(&json!({"x": 30})), footage]),
+    ];
     let composition = joined("push_left", cover, scenes);
     for index in [9, 11] {
         assert_on_button(&composition, index, 0.3);
@@ -114,7 +140,10 @@ fn a_dot_goes_through_a_transition_with_its_target() {
 
 #[test]
 fn a_dot_leaves_with_its_target_and_does_not_return() {
-    let scenes = [(json!({}), vec![button(&json!({}))]), (json!({}), Vec::new())];
+    let scenes = [
+        (json!({}), vec![button(&json!({}))]),
+        (json!({}), Vec::new()),
+    ];
     let composition = joined("push_left", dot(&json!({"of": "button"})), scenes);
     assert_on_button(&composition, 2, 0.3);
     assert_eq!(frame(&composition, 17).mean(0), 0.0);
@@ -122,7 +151,10 @@ fn a_dot_leaves_with_its_target_and_does_not_return() {
 
 /// The centre of a dot that aims at these anchors of a transparent `target`.
 fn aimed_at(target: &Value, x_anchor: &Value, y_anchor: &Value) -> (f64, f64) {
-    let target = with(target.clone(), &json!({"id": "target", "duration": 2, "opacity": 0}));
+    let target = with(
+        target.clone(),
+        &json!({"id": "target", "duration": 2, "opacity": 0}),
+    );
     let aim = json!({"of": "target", "x_anchor": x_anchor, "y_anchor": y_anchor});
     let pixels = frame(&canvas(&[dot(&aim), target]), 10);
     let (x, y) = centroid(|x, y| pixels.at(x, y)[0]);
@@ -133,7 +165,8 @@ fn aimed_at(target: &Value, x_anchor: &Value, y_anchor: &Value) -> (f64, f64) {
 fn anchors_refer_to_a_contained_picture_unless_its_box_is_stated() {
     // The box is at (50, 25) to (150, 75).
     let image = json!({"type": "image", "source_url": "http://host/quad.png", "scale": 50});
-    let video = json!({"type": "video", "source_url": "http://host/dot.mp4", "width": 64, "scale": 100});
+    let video =
+        json!({"type": "video", "source_url": "http://host/dot.mp4", "width": 64, "scale": 100});
     let growing = json!({"width": [{"time": 0, "value": 100}, {"time": 2, "value": 300}]});
     for (fields, expected) in [
         (json!({}), (125.0, 25.0)),
@@ -146,19 +179,27 @@ fn anchors_refer_to_a_contained_picture_unless_its_box_is_stated() {
         (json!({"keyframes": growing}), (150.0, 25.0)),
         (json!({"fit": "cover"}), (150.0, 25.0)),
         (json!({"letterbox": "blur"}), (150.0, 25.0)),
-        (json!({"border_width": 2, "border_color": "red"}), (150.0, 25.0)),
+        (
+            json!({"border_width": 2, "border_color": "red"}),
+            (150.0, 25.0),
+        ),
         (video, (132.0, 32.0)),
     ] {
         let (x, y) = aimed_at(&with(image.clone(), &fields), &json!("100%"), &json!(0));
-        assert!((x - expected.0).hypot(y - expected.1) <= 0.3, "({x}, {y}) for {fields}");
+        assert!(
+            (x - expected.0).hypot(y - expected.1) <= 0.3,
+            "({x}, {y}) for {fields}"
+        );
     }
 }
 
 #[test]
 fn anchors_refer_to_the_lines_of_a_text_unless_its_box_is_stated() {
     // A background without padding shows the lines.
-    let text = json!({"type": "text", "text": "HEH\nHE", "font_size": 20, "duration": 2, "scale": 80});
-    let bare = json!({"background": true, "background_color": "white", "x_padding": 0, "y_padding": 0});
+    let text =
+        json!({"type": "text", "text": "HEH\nHE", "font_size": 20, "duration": 2, "scale": 80});
+    let bare =
+        json!({"background": true, "background_color": "white", "x_padding": 0, "y_padding": 0});
     for fields in [
         json!({}),
         json!({"text_align": "left", "vertical_align": "top"}),

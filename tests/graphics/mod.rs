@@ -17,6 +17,7 @@ mod redaction;
 mod shapes;
 mod spans;
 mod steady_text;
+mod streaks;
 mod text;
 mod text_motions;
 mod ticker;

@@ -1,8 +1,10 @@
 //! Runs a filter graph on the CPU. Rows stream through it; only images that are read at random are stored.
 
+use std::rc::Rc;
+
 use super::lanes::{Input, Job};
 use super::tee::tee;
-use super::{Filter, Kernel, Kind, Params};
+use super::{Filter, Kernel, Kind, Operation, Params};
 use crate::cpu::simd::single;
 use crate::cpu::{Channel, Rows};
 use crate::programs::composite::cpu::pack;
@@ -23,12 +25,22 @@ impl Filter {
         let size = size_of(&images[0]);
         let mut images: Vec<_> = images.into_iter().map(Some).collect();
         let mut outputs: Vec<Vec<Rows>> = Vec::new();
+        let mut textures: Vec<Option<Stored>> = vec![None; self.operations.len()];
         for (index, operation) in self.operations.iter().enumerate() {
-            let mut inputs: Vec<Rows> = operation
-                .inputs
-                .iter()
-                .filter_map(|input| outputs[*input].pop())
-                .collect();
+            let (mut inputs, mut stored) = (Vec::new(), Vec::new());
+            for (position, &input) in operation.inputs.iter().enumerate() {
+                if !operation.reads_at_random(position) {
+                    inputs.extend(outputs[input].pop());
+                    continue;
+                }
+                if textures[input].is_none() {
+                    textures[input] = outputs[input].pop().map(Stored::of);
+                }
+                stored.extend(textures[input].clone());
+            }
+            for &input in &operation.inputs {
+                textures[input].take_if(|_| self.reads(input, index + 1) == 0);
+            }
             let (width, height) = operation.size(size);
             let (width, height) = (width as usize, height as usize);
             let rows = match &operation.kind {
@@ -47,6 +59,7 @@ impl Filter {
                     *index,
                     self.params(operation, words, size),
                     inputs,
+                    stored,
                     (width, height),
                 ),
                 Kind::Resample([horizontal, vertical]) => {
@@ -56,13 +69,26 @@ impl Filter {
                         .resample(horizontal.axis(columns, width), vertical.axis(rows, height))
                 }
             };
-            outputs.push(tee(rows, self.reads(index, index)));
+            outputs.push(tee(rows, self.streams(index)));
         }
         outputs
             .into_iter()
             .flatten()
             .last()
             .expect("a filter has an output")
+    }
+
+    /// How often the rows of operation `index` are read. All kernels that read it at random share one copy.
+    fn streams(&self, index: usize) -> usize {
+        let random_reads = self.operations.iter().map(|operation| {
+            let inputs = operation.inputs.iter().enumerate();
+            inputs
+                .filter(|(position, input)| {
+                    **input == index && operation.reads_at_random(*position)
+                })
+                .count()
+        });
+        self.reads(index, index) - random_reads.sum::<usize>().saturating_sub(1)
     }
 
     /// [`Filter::apply`] for the reference renderer.
@@ -100,32 +126,63 @@ impl Filter {
     }
 }
 
-fn texture(rows: Rows) -> Input {
-    let mut rows = rows.with_alpha();
-    let (mut row, mut texels) = (rows.buffer(), vec![0_u32; rows.width * rows.height]);
-    for (y, texels) in texels.chunks_exact_mut(rows.width).enumerate() {
-        rows.read(y, &mut row);
-        pack(&row, bytemuck::cast_slice_mut(texels));
+impl Operation {
+    /// Whether its input at `position` is an `Image`.
+    fn reads_at_random(&self, position: usize) -> bool {
+        matches!(self.kind, Kind::Kernel(kernel, _) if Kernel::get(kernel).is_texture[position])
     }
-    Input::Texture(texels, size_of(&rows).into())
 }
 
-fn kernel(index: usize, params: Params, images: Vec<Rows>, size: (usize, usize)) -> Rows {
-    let kernel = Kernel::get(index);
-    let channels = kernel.channels.min(if images.iter().any(Rows::has_alpha) {
-        4
-    } else {
-        3
-    });
-    let (mut inputs, mut streams) = (Vec::new(), Vec::new());
-    for (image, is_texture) in images.into_iter().zip(kernel.is_texture) {
-        if *is_texture {
-            inputs.push(texture(image));
-        } else {
-            inputs.push(Input::Row(image.buffer(), image.channels));
-            streams.push(image);
+/// An image that is read at random.
+#[derive(Clone)]
+struct Stored {
+    texels: Rc<Vec<u32>>,
+    size: [u32; 2],
+    has_alpha: bool,
+}
+
+impl Stored {
+    fn of(rows: Rows) -> Self {
+        let has_alpha = rows.has_alpha();
+        let mut rows = rows.with_alpha();
+        let (mut row, mut texels) = (rows.buffer(), vec![0_u32; rows.width * rows.height]);
+        for (y, texels) in texels.chunks_exact_mut(rows.width).enumerate() {
+            rows.read(y, &mut row);
+            pack(&row, bytemuck::cast_slice_mut(texels));
+        }
+        Self {
+            texels: Rc::new(texels),
+            size: size_of(&rows).into(),
+            has_alpha,
         }
     }
+}
+
+/// `streams` and `textures` are the inputs of each kind, in the order of the kernel's arguments.
+fn kernel(
+    index: usize,
+    params: Params,
+    mut streams: Vec<Rows>,
+    textures: Vec<Stored>,
+    size: (usize, usize),
+) -> Rows {
+    let kernel = Kernel::get(index);
+    let has_alpha = streams.iter().any(Rows::has_alpha) || textures.iter().any(|one| one.has_alpha);
+    let channels = kernel.channels.min(if has_alpha { 4 } else { 3 });
+    let mut rows = streams
+        .iter()
+        .map(|stream| Input::Row(stream.buffer(), stream.channels));
+    let mut textures = textures
+        .into_iter()
+        .map(|stored| Input::Texture(stored.texels, stored.size));
+    let next = |is_texture: &bool| {
+        if *is_texture {
+            textures.next()
+        } else {
+            rows.next()
+        }
+    };
+    let mut inputs = Vec::from_iter(kernel.is_texture.iter().filter_map(next));
     let (mut ones, mut unused_alpha) = (Channel::new(size.0), Channel::new(size.0));
     ones.fill(1.0);
     Rows::new(size, channels, move |y, [r, g, b, a]| {

@@ -1,5 +1,7 @@
 //! How generated kernels read and write pixels, for any number of SIMD lanes.
 
+use std::rc::Rc;
+
 use super::Params;
 use crate::cpu::Row;
 
@@ -14,7 +16,7 @@ pub(super) struct Texture<'a> {
 pub(super) enum Input {
     /// The current row, and its number of channels.
     Row(Row, usize),
-    Texture(Vec<u32>, [u32; 2]),
+    Texture(Rc<Vec<u32>>, [u32; 2]),
 }
 
 /// One row of a kernel's output.

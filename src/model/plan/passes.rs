@@ -138,9 +138,9 @@ fn pass_pixels(
     layers.chain(transitions).sum()
 }
 
-/// The passes of its motion blur, if `layer` is the one that smears `element`.
+/// The passes of its motion blur, if `layer` is the one that smears `element`, and perhaps its neighbours.
 fn streak_passes(element: &Element, layer: &Layer) -> Option<usize> {
-    let wraps_itself = layer.nested.as_ref()?.elements == [Some(element.index)];
+    let wraps_itself = layer.nested.as_ref()?.elements.first() == Some(&Some(element.index));
     match &layer.passes[..] {
         [Pass::Filter { filter, .. }]
             if wraps_itself && element.visual()?.motion_blur > Some(0.0) =>

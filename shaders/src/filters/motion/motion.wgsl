@@ -43,3 +43,29 @@ fn kernel_streak(at: Site, image: Image, rows: array<vec3f, 12>) -> vec4f {
     let late = mapped(image, point, rows[6], rows[7], rows[8]) + mapped(image, point, rows[9], rows[10], rows[11]);
     return 0.25 * (early + late);
 }
+
+// As `mapped`, but transparent outside the image, of which a pose near edge-on shows far more than its edges.
+fn mapped_inside(image: Image, point: vec3f, x: vec3f, y: vec3f, w: vec3f) -> vec4f {
+    let weight = dot(w, point);
+    let position = vec2f(dot(x, point), dot(y, point)) * (1.0 / max(weight, 1e-3));
+    let centre = 0.5 * extent(image);
+    if max(1e-3 - weight, max2(abs(position - centre) - centre)) > 0.0 {
+        return vec4f(0.0);
+    }
+    return bilinear(image, position);
+}
+
+fn mean_of_poses(at: Site, image: Image, rows: array<vec3f, 12>) -> vec4f {
+    let point = vec3f(at.origin + at.q, 1.0);
+    let early = mapped_inside(image, point, rows[0], rows[1], rows[2]) + mapped_inside(image, point, rows[3], rows[4], rows[5]);
+    let late = mapped_inside(image, point, rows[6], rows[7], rows[8]) + mapped_inside(image, point, rows[9], rows[10], rows[11]);
+    return 0.25 * (early + late);
+}
+
+// The first four poses of a path.
+fn kernel_streak_poses(at: Site, image: Image, rows: array<vec3f, 12>) -> vec4f { return mean_of_poses(at, image, rows); }
+
+// Four more, which are a `share` of all so far.
+fn kernel_streak_more_poses(at: Site, mean: vec4f, image: Image, rows: array<vec3f, 12>, share: f32) -> vec4f {
+    return mix(mean, mean_of_poses(at, image, rows), share);
+}

@@ -105,7 +105,15 @@ fn anchor(aim: &Aim, target: &Element, pose: &DrawnPose) -> Option<Point> {
     let y = aim.target.y_anchor.pixels(bottom - top);
     // A flip mirrors the content, but not the anchors.
     Some((
-        if visual.flip_horizontal { right - x } else { left + x },
-        if visual.flip_vertical { bottom - y } else { top + y },
+        if visual.flip_horizontal {
+            right - x
+        } else {
+            left + x
+        },
+        if visual.flip_vertical {
+            bottom - y
+        } else {
+            top + y
+        },
     ))
 }

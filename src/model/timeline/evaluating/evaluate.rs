@@ -9,6 +9,7 @@ use super::filter_blur;
 use super::keyframes;
 use super::layout::{self, Natural};
 use super::looks;
+use super::motion_blur::Smeared;
 use super::motions::{self, Moving};
 use super::nesting::View;
 use super::offset_path;
@@ -25,14 +26,29 @@ use crate::timeline::{Source, Timeline};
 impl Timeline {
     /// An element's layer at `at`. Outside its span, it holds its first or last frame.
     pub(crate) fn layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
-        self.smeared(element, at, view, |view| {
-            self.sharp_layer(element, at, view)
+        Some(self.smeared_layer(element, at, view)?.layer)
+    }
+
+    /// The same for a stack, in which its motion blur may join that of its neighbours.
+    pub(crate) fn smeared_layer(
+        &self,
+        element: &Element,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Smeared> {
+        self.smeared(element, at, view, |layer, view| {
+            self.completed(element, layer, at, view)
         })
     }
 
-    /// The same without its motion blur.
-    fn sharp_layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
-        let layer = self.viewed_layer(element, at, view)?;
+    /// `layer` with its nested content. `None`: it is off the canvas.
+    fn completed(
+        &self,
+        element: &Element,
+        layer: Layer,
+        at: MediaTime,
+        view: View,
+    ) -> Option<Layer> {
         // Text, shapes and shadows may reach out of their box.
         let is_off = layer.is_clipped
             && layer
@@ -43,7 +59,7 @@ impl Timeline {
         self.nest(element, (!is_off).then_some(layer)?, at, view)
     }
 
-    /// The same in layout units, even if it is off the canvas, and without nested content.
+    /// A layer in layout units, even if it is off the canvas, and without nested content.
     pub(crate) fn unclipped_layer(&self, element: &Element, at: MediaTime) -> Option<Layer> {
         self.viewed_layer(element, at, self.layout_view())
     }

@@ -64,6 +64,7 @@ pub(crate) fn placed(
         order: timeline.order(element)?,
         elements: vec![Some(element.index), Some(mask.index)],
         node: Node::Change(change),
+        smear: None,
     })
 }
 

@@ -6,6 +6,7 @@ use framelane_types::FrameIndex;
 
 use super::evaluate;
 use super::layout;
+use super::motion_blur::{Smear, neighbours};
 use super::nesting::View;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Fill, Fit, Rgba};
@@ -22,6 +23,8 @@ pub(crate) struct Placed {
     /// The element of each of its layers.
     pub(crate) elements: Vec<Option<usize>>,
     pub(crate) node: Node,
+    /// Its motion blur, if neighbours may share that.
+    pub(crate) smear: Option<Box<Smear>>,
 }
 
 impl Placed {
@@ -31,6 +34,7 @@ impl Placed {
             order: (i32::MIN, Reverse(usize::MAX), None),
             elements: vec![element],
             node: Node::Layer(layer),
+            smear: None,
         }
     }
 }
@@ -83,7 +87,7 @@ impl Timeline {
             stack.drain(..=position);
             background = color;
         }
-        let (elements, mut nodes): (Vec<_>, Vec<_>) = stack
+        let (elements, mut nodes): (Vec<_>, Vec<_>) = neighbours::join(self, stack, view)
             .into_iter()
             .map(|placed| (placed.elements, placed.node))
             .unzip();
@@ -167,8 +171,9 @@ impl Timeline {
                 let layer = self.viewed_layer(element, at, view)?;
                 super::graphics::backdrop_mask(&*self.keyframed(element, at)?, &layer)
             });
-            let layer = self.layer(element, at, view);
-            return mask.flatten().into_iter().chain(layer).map(own).collect();
+            let layer = self.smeared_layer(element, at, view);
+            let layer = layer.map(|smeared| smeared.placed(element));
+            return mask.flatten().map(own).into_iter().chain(layer).collect();
         };
         let background = (scene.background_color.a > 0).then(|| {
             view.of_background(filled(

@@ -107,7 +107,8 @@ impl Timeline {
     /// `None`: the side faces away.
     fn side_move(&self, side: Side<'_>, progress: f64, at: MediaTime) -> Option<Homography> {
         let passage = side.passage;
-        let (width, height) = self.canvas_at(self.composition.elements.get(passage.from)?, Some(at));
+        let (width, height) =
+            self.canvas_at(self.composition.elements.get(passage.from)?, Some(at));
         // Without the parent's overflow, which may depend on the pose that is asked for.
         let part = self.part_of(passage, [0.0, 0.0, width, height], at)?;
         let moment = |edges| Moment {

@@ -180,6 +180,7 @@ impl Timeline {
             order,
             elements,
             node: Node::Change(change),
+            smear: None,
         })
     }
 

@@ -147,48 +147,46 @@ impl Timeline {
         hidden: Option<Pose>,
     ) -> Option<Inherited> {
         let (groups, canvas) = (&self.composition.groups, self.canvas_of(element));
-        chain
-            .try_fold(Inherited::NONE, |inner, member| {
-                let (
-                    group,
-                    Extent {
-                        boxes, drawn, span, ..
-                    },
-                ) = (groups.get(member.group)?, member.extent);
-                let moving = Moving {
-                    motions: &group.animations,
-                    animations: &self.composition.custom_animations,
-                    span,
-                    output_end: self.cut_end(element),
-                    focus: None,
-                    centres_focus: false,
+        chain.try_fold(Inherited::NONE, |inner, member| {
+            let (
+                group,
+                Extent {
+                    boxes, drawn, span, ..
+                },
+            ) = (groups.get(member.group)?, member.extent);
+            let moving = Moving {
+                motions: &group.animations,
+                animations: &self.composition.custom_animations,
+                span,
+                output_end: self.cut_end(element),
+                focus: None,
+                centres_focus: false,
+                canvas,
+                bounds: drawn,
+                width: boxes[2] - boxes[0],
+                height: boxes[3] - boxes[1],
+                identity: group.id.clone(),
+            };
+            let pose = moving.pose(at).or(hidden)?;
+            Some(Inherited {
+                transform: inner.transform.then(&member.transform).then(&layout::about(
+                    member.pivot,
+                    &pose,
                     canvas,
-                    bounds: drawn,
-                    width: boxes[2] - boxes[0],
-                    height: boxes[3] - boxes[1],
-                    identity: group.id.clone(),
-                };
-                let pose = moving.pose(at).or(hidden)?;
-                Some(Inherited {
-                    transform: inner.transform.then(&member.transform).then(&layout::about(
-                        member.pivot,
-                        &pose,
-                        canvas,
-                    )),
-                    rest: inner.rest.then(&member.transform),
-                    scale: inner.scale * group.scale,
-                    animated_scale: inner.animated_scale
-                        * pose.scale.0.abs().max(pose.scale.1.abs()),
-                    peak_scale: inner.peak_scale * peak_scale(moving.motions, moving.animations),
-                    opacity: inner.opacity * group.opacity * pose.opacity,
-                    distortion: Pose {
-                        distortion: inner.distortion,
-                        ..Pose::REST
-                    }
-                    .and(pose)
-                    .distortion,
-                })
+                )),
+                rest: inner.rest.then(&member.transform),
+                scale: inner.scale * group.scale,
+                animated_scale: inner.animated_scale * pose.scale.0.abs().max(pose.scale.1.abs()),
+                peak_scale: inner.peak_scale * peak_scale(moving.motions, moving.animations),
+                opacity: inner.opacity * group.opacity * pose.opacity,
+                distortion: Pose {
+                    distortion: inner.distortion,
+                    ..Pose::REST
+                }
+                .and(pose)
+                .distortion,
             })
+        })
     }
 
     pub(crate) fn placement(&self, element: &Element) -> Option<Placement> {

@@ -103,13 +103,13 @@ impl Timeline {
         at: MediaTime,
         view: View,
     ) -> Vec<Placed> {
-        let background = element.scene().and_then(|scene| {
-            self.smeared(element, at, view, |view| {
-                background(scene, || self.viewed_layer(element, at, view))
+        let scene = element.scene().filter(|scene| has_background(scene));
+        let background = scene.and_then(|scene| {
+            self.smeared(element, at, view, |layer, _| {
+                background(scene, || Some(layer))
             })
         });
-        let mut parts =
-            Vec::from_iter(background.map(|layer| Placed::of(layer, Some(element.index))));
+        let mut parts = Vec::from_iter(background.map(|smeared| smeared.placed(element)));
         parts.extend(self.stack(
             Some(element.index),
             frame,
@@ -146,12 +146,16 @@ impl Timeline {
     }
 }
 
+fn has_background(scene: &SceneElement) -> bool {
+    scene.background_color.a > 0 || scene.visual.border_color.is_some()
+}
+
 /// The background and border of a box, if it has any. `layer` gives their placement and decoration.
 pub(super) fn background(
     scene: &SceneElement,
     layer: impl FnOnce() -> Option<Layer>,
 ) -> Option<Layer> {
-    if scene.background_color.a == 0 && scene.visual.border_color.is_none() {
+    if !has_background(scene) {
         return None;
     }
     Some(Layer {
