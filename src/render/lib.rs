@@ -90,6 +90,8 @@ pub struct Part {
     pub pivot: (f64, f64),
     /// How far above that its character ends, and how far below it the baseline lies.
     pub reach: (f64, f64),
+    /// Whether its pixels already have the opacity of its characters.
+    pub is_faded: bool,
     /// The unit that it moves with in each of the layer's splits.
     pub split_units: [Option<PartUnit>; framelane_model::scene::TextSplit::MAX],
 }

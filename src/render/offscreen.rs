@@ -148,6 +148,9 @@ impl Bench {
                 map = map.then(&moved(pose, unit.pivot, unit.reach, box_size));
                 opacity *= pose.opacity;
             }
+            if part.is_faded {
+                opacity = 1.0;
+            }
             let is_before = |corner: &(f64, f64)| map.weight(*corner) > 0.0;
             let is_seen = opacity > 0.0 && corners(&drawn).iter().all(is_before);
             is_seen.then_some((part, map, drawn, opacity))

@@ -18,7 +18,7 @@ use shaders::programs::table::Table;
 
 use super::image::Level;
 use super::pixels::rgba_frame;
-use super::text::{Drawing, TextEngine, TextPicture};
+use super::text::{Drawing, Presence, TextEngine, TextPicture};
 use super::{Picture, RenderError, lut};
 use framelane_media::Frame;
 use framelane_model::composition::{ElementKind, TextStyle};
@@ -246,7 +246,7 @@ impl Stage {
             .or_insert_with(|| self.text.measure(style, layer.size.0));
         let (window, detail) = window::of_text(scene, layer, style, block);
         let fraction = fraction(layer.rest.unwrap_or(layer.transform), detail);
-        let key = text_id(text, layer, fraction, window);
+        let key = text_id(text, style, layer, fraction, window);
         let known = self.texts.iter().position(|kept| kept.key == key);
         let drawn = if let Some(at) = known {
             self.texts.remove(at).drawn
@@ -310,7 +310,13 @@ fn fraction(transform: Homography, detail: f64) -> (f64, f64) {
     }
 }
 
-fn text_id(text: Digest, layer: &Layer, fraction: (f64, f64), window: Rect) -> u64 {
+fn text_id(
+    text: Digest,
+    style: &TextStyle,
+    layer: &Layer,
+    fraction: (f64, f64),
+    window: Rect,
+) -> u64 {
     let numbers = [
         layer.size.0,
         layer.size.1,
@@ -364,6 +370,7 @@ fn text_id(text: Digest, layer: &Layer, fraction: (f64, f64), window: Rect) -> u
         layer.units.is_empty(),
         splits,
         units,
+        Presence::of_all(style, &layer.units, &layer.splits, &layer.marks),
         light,
         marks,
     ))

@@ -10,6 +10,7 @@ mod frosted;
 mod keyframed;
 mod masks;
 mod motion_blur;
+mod outlines;
 mod overflow;
 mod path_following;
 mod polylines;

@@ -82,6 +82,7 @@ impl Bench {
                     area,
                     pivot: (area.x + area.width / 2.0, area.y + area.height / 2.0),
                     reach: (0.0, 0.0),
+                    is_faded: false,
                     split_units: Default::default(),
                 });
             }

@@ -2,17 +2,21 @@
 //! compositor places the picture.
 
 mod colr;
+mod coverage;
 mod distort;
 mod edge;
 mod fonts;
 mod glyph_cache;
+mod layers;
 mod layout;
 mod lines;
 mod magnified_rows;
 mod overshoot;
 mod paint;
 mod parts;
+mod presence;
 mod raster;
+mod rasteriser;
 mod shape;
 mod soften;
 mod spans;
@@ -29,11 +33,13 @@ pub use fonts::{
 use fonts::{Fonts, Found, Resolved};
 use framelane_types::Digest;
 use glyph_cache::GlyphCache;
-use layout::{Block, Glyph};
+use layout::Block;
 use magnified_rows::MagnifiedRows;
 use paint::Paint;
 use parts::Grid;
+pub(crate) use presence::Presence;
 use raster::Bounds;
+use rasteriser::Rasteriser;
 use sha2::{Digest as _, Sha256};
 use shaders::pose::UnitPose;
 use shape::Plans;
@@ -256,13 +262,13 @@ impl TextEngine {
             fraction,
             origin,
         };
-        let mut ink = |glyphs: &[Glyph], paint: &Paint| {
-            let glyphs = glyphs.iter().map(|glyph| match rows {
-                Some(rows) => rows.place(glyph),
-                None => glyph.enlarged(detail),
-            });
-            let glyphs: Vec<_> = glyphs.collect();
-            raster::draw(fonts, stamps, &glyphs, origin, paint, window)
+        let ink = &mut Rasteriser {
+            fonts,
+            cache: stamps,
+            origin,
+            detail,
+            rows,
+            window,
         };
         let scale = words::Scale {
             detail,
@@ -280,7 +286,7 @@ impl TextEngine {
         let drawn = if words::are_apart(drawing.marks) {
             words::draw(&block, style, drawing.marks, paint, ink, scale)
         } else {
-            ink(&block.glyphs, &paint(&block))
+            ink.draw(&block.glyphs, paint(&block))
         };
         Ok(drawn.map(|drawn| {
             let (ink, pixels) = distort::lit(drawn, drawing, grid);

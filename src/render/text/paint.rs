@@ -1,7 +1,7 @@
 //! What lies under and over letters: plates, lines along the text, outlines. Only sizes and colours; no glyphs.
 
 use super::Drawing;
-use super::layout::{Block, Line, SpokenPart, narrow};
+use super::layout::{Block, Glyph, Line, SpokenPart, narrow};
 use super::magnified_rows::MagnifiedRows;
 use super::raster::Bounds;
 use crate::geometry::overlap;
@@ -29,20 +29,18 @@ pub(super) struct Paint {
     pub(super) words: Vec<(Mark, Rgba)>,
     /// The distinct colours of styled words. `words` takes precedence.
     pub(super) colors: Vec<Rgba>,
-    /// The underlines and strikethroughs of styled words.
-    pub(super) decorations: Vec<(Slab, Rgba)>,
+    /// The underlines and strikethroughs of styled words, with the word's own colour.
+    pub(super) decorations: Vec<(Slab, Option<Rgba>)>,
     /// Lines along the text, in the letters' colour.
     pub(super) bars: Vec<Slab>,
-    /// Whether letters that are pictures are drawn.
-    pub(super) has_pictures: bool,
 }
 
 /// A rectangle with round corners.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Slab {
-    left: f64,
+    pub(super) left: f64,
     top: f64,
-    right: f64,
+    pub(super) right: f64,
     bottom: f64,
     radius: f64,
 }
@@ -57,7 +55,6 @@ impl Paint {
         bars: Vec::new(),
         colors: Vec::new(),
         decorations: Vec::new(),
-        has_pictures: false,
     };
 
     /// The same for letters `scale` times as large.
@@ -189,23 +186,18 @@ impl Paint {
         colors.sort_unstable_by_key(|color| [color.r, color.g, color.b, color.a]);
         colors.dedup();
         let decorations = block.glyphs.iter().flat_map(|glyph| {
-            let own = glyph.decorations.into_iter().flatten();
-            own.map(move |decoration| (glyph, decoration))
+            let own = decorations(glyph);
+            own.map(move |edges| (glyph, edges))
         });
-        let decorations = decorations.map(|(glyph, decoration)| {
-            let [left, top, width, thickness] = decoration.map(|em| f64::from(em * glyph.size));
-            let (left, top) = (
-                f64::from(glyph.x) + left,
-                f64::from(glyph.y + glyph.drop) + top,
-            );
-            let slab = placed(left, top, left + width, top + thickness, 0.0);
+        let decorations = decorations.map(|(glyph, [left, top, right, bottom])| {
+            let slab = placed(left, top, right, bottom, 0.0);
             // Whole pixels leave no seam between glyphs.
             let slab = Slab {
                 left: (slab.left - 0.01).round(),
                 right: (slab.right + 0.01).round(),
                 ..slab
             };
-            (slab, glyph.color.unwrap_or(style.text_color))
+            (slab, glyph.color)
         });
         Self {
             plates,
@@ -218,7 +210,6 @@ impl Paint {
             stroke: style.outline().map(|width| (narrow(width * em), color)),
             fill: (!style.stroke).then_some(style.text_color),
             bars: bars.collect(),
-            has_pictures: true,
         }
     }
 }
@@ -235,6 +226,11 @@ impl Slab {
         };
         let is_split = next.top <= self.bottom && seam.bottom - seam.top == 1.0;
         (is_split && seam.left < seam.right).then_some(seam)
+    }
+
+    /// Left, top, right and bottom.
+    pub(super) fn edges(&self) -> [f64; 4] {
+        [self.left, self.top, self.right, self.bottom]
     }
 
     /// The pixels that it touches.
@@ -301,13 +297,23 @@ fn padding_beside_neighbours(
 }
 
 /// Top and thickness of the line along a line of text.
-fn bar(line: &Line, decoration: TextDecoration) -> Option<(f64, f64)> {
+pub(super) fn bar(line: &Line, decoration: TextDecoration) -> Option<(f64, f64)> {
     let above = match decoration {
         TextDecoration::None => return None,
         TextDecoration::Underline => line.underline,
         TextDecoration::Strikethrough => line.strikethrough,
     };
     Some((line.baseline - above, line.thickness))
+}
+
+/// Left, top, right and bottom of a glyph's parts of its word's underline and strikethrough.
+pub(super) fn decorations(glyph: &Glyph) -> impl Iterator<Item = [f64; 4]> {
+    glyph.decorations.into_iter().flatten().map(|decoration| {
+        let [left, top, width, thickness] = decoration.map(|em| f64::from(em * glyph.size));
+        let left = f64::from(glyph.x) + left;
+        let top = f64::from(glyph.y + glyph.drop) + top;
+        [left, top, left + width, top + thickness]
+    })
 }
 
 fn faded(color: Rgba, opacity: f64) -> Rgba {
@@ -318,6 +324,6 @@ fn faded(color: Rgba, opacity: f64) -> Rgba {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-fn pixel(at: f64) -> i32 {
+pub(super) fn pixel(at: f64) -> i32 {
     at as i32
 }

@@ -1,18 +1,23 @@
 //! A text taken apart: its plate, and the outline and the letters of each character, word or line, side by side in one
 //! picture. Units that move never show their neighbours.
 
+use std::collections::BTreeMap;
+
 use shaders::pose::UnitPose;
 
-use super::layout::{Block, Glyph};
+use super::layers::product;
+use super::layout::Block;
 use super::paint::Paint;
+use super::presence::Presence;
 use super::raster::Bounds;
+use super::rasteriser::{Rasteriser, Run};
 use super::soften::Picture;
 use super::words::{self, Scale};
 use super::{Drawing, distort, units};
-use crate::pixels::rgba_frame;
+use crate::pixels::{rgba_frame, round_to_byte};
 use crate::{Part, PixelRect};
 use framelane_model::composition::{BackgroundStyle, MotionScope, TextStyle};
-use framelane_model::scene::Rect;
+use framelane_model::scene::{Rect, WordLook};
 
 /// Pixels of a row of parts that is not wider than one of them.
 const ROW: usize = 4096;
@@ -48,6 +53,7 @@ struct Drawn {
     resting: Option<(usize, Rect)>,
     pivot: (f64, f64),
     reach: (f64, f64),
+    is_faded: bool,
     ink: Bounds,
     pixels: Vec<u8>,
 }
@@ -59,10 +65,85 @@ impl Drawn {
             resting: None,
             pivot: (0.0, 0.0),
             reach: (0.0, 0.0),
+            is_faded: false,
             ink,
             pixels,
         }
     }
+}
+
+/// Characters that move as one.
+struct Body {
+    /// The first of them, whose poses place it.
+    first: usize,
+    pivot: (f64, f64),
+    reach: (f64, f64),
+    /// What is done to its pictures.
+    look: WordLook,
+    runs: Vec<Run>,
+}
+
+/// The bodies of a text whose lines start at `top`. With `is_faded`, their runs have the opacities of their characters.
+fn bodies(
+    block: &Block,
+    drawing: &Drawing<'_>,
+    paint: impl Fn(&Block) -> Paint,
+    top: f64,
+    is_faded: bool,
+) -> Vec<Body> {
+    let mut bodies: Vec<Body> = Vec::new();
+    let mut by_movers = BTreeMap::new();
+    for characters in units::runs(block, drawing, is_faded) {
+        let first = characters.start;
+        let presence = is_faded.then(|| Presence::of(first, drawing.units, drawing.splits));
+        if presence.is_some_and(|presence| presence.opacity == 0) {
+            continue;
+        }
+        let unit = if drawing.splits.is_empty() && !is_faded {
+            block.unit(first)
+        } else {
+            units::run(block, &characters)
+        };
+        let Some((reach, unit)) = unit.and_then(|unit| Some((unit.lines.first()?.reach, unit)))
+        else {
+            continue;
+        };
+        let pivot = unit.middle();
+        let half = (reach.0 + reach.1) / 2.0;
+        let (unit, mut look) = block.unit_of_word(unit, drawing.marks);
+        if look.opacity <= 0.0 {
+            continue;
+        }
+        let paint = Paint {
+            plates: Vec::new(),
+            ..paint(&unit)
+        };
+        let mut run = Run {
+            glyphs: unit.glyphs,
+            paint: paint.sized(look.scale),
+            opacity: u8::MAX,
+        };
+        let mut index = bodies.len();
+        if let Some(presence) = presence {
+            run.opacity = product(presence.opacity, round_to_byte(look.opacity * 255.0));
+            look.opacity = 1.0;
+            let smeared_word = block.units[first].word.filter(|_| look.smear > 0.0);
+            index = *by_movers
+                .entry((presence.movers, smeared_word))
+                .or_insert(index);
+        }
+        match bodies.get_mut(index) {
+            Some(body) => body.runs.push(run),
+            None => bodies.push(Body {
+                first,
+                pivot: (pivot.0, pivot.1 + top),
+                reach: (half, half - reach.1),
+                look,
+                runs: vec![run],
+            }),
+        }
+    }
+    bodies
 }
 
 /// Draws the parts of `block`, bottom first, with marked words where they are. `ink` draws letters, `paint` is how.
@@ -72,7 +153,7 @@ pub(super) fn draw(
     style: &TextStyle,
     drawing: &Drawing<'_>,
     paint: impl Fn(&Block) -> Paint,
-    mut ink: impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
+    ink: &mut Rasteriser<'_>,
     (grid, scale): (Grid, Scale),
 ) -> Option<(framelane_media::Frame, Vec<Part>)> {
     let marks = drawing.marks;
@@ -94,88 +175,71 @@ pub(super) fn draw(
                 plates: vec![(vec![slabs[line[0].line]], color)],
                 ..Paint::NOTHING
             };
-            drawn.extend(ink(&[], &plate).map(|picture| Drawn {
+            drawn.extend(ink.draw(&[], plate).map(|picture| Drawn {
                 resting: Some((first, grid.area(picture.0))),
                 ..Drawn::background(distort::lit(picture, drawing, grid))
             }));
             first += line.len();
         }
     }
-    let plates = ink(&[], &plates);
+    let plates = ink.draw(&[], plates);
     let lights = marks
         .iter()
-        .map(|mark| words::light(block, mark, &mut ink, scale));
+        .map(|mark| words::light(block, mark, ink, scale));
     let behind: Vec<Option<Picture>> = std::iter::once(plates).chain(lights).collect();
     for picture in behind.into_iter().flatten() {
         drawn.push(Drawn::background(distort::lit(picture, drawing, grid)));
     }
     let top = (grid.origin.1 - grid.fraction.1) / grid.detail;
-    let units = units::runs(block, drawing).into_iter().filter_map(|run| {
-        let number = run.start;
-        let unit = if drawing.splits.is_empty() {
-            block.unit(number)?
+    let presences = Presence::of_all(style, drawing.units, drawing.splits, marks);
+    let is_faded = presences.is_some();
+    let visible = bodies(block, drawing, &paint, top, is_faded);
+    let is_one_body = is_faded && visible.len() == 1;
+    let mut letters = Vec::new();
+    for body in visible {
+        let first = body.first;
+        let layers = ink.layers(body.runs);
+        let pictures = if is_one_body {
+            [layers.whole(), None]
         } else {
-            units::run(block, &run)?
+            layers.apart()
         };
-        let (pivot, reach) = (unit.middle(), unit.lines.first()?.reach);
-        let half = (reach.0 + reach.1) / 2.0;
-        let reach = (half, half - reach.1);
-        let pivot = (pivot.0, pivot.1 + top);
-        let (unit, look) = block.unit_of_word(unit, marks);
-        let paint = Paint {
-            plates: Vec::new(),
-            ..paint(&unit)
-        };
-        let paint = paint.sized(look.scale);
-        (look.opacity > 0.0).then_some((number, unit, look, (pivot, reach), paint))
-    });
-    let units: Vec<_> = units.collect();
-    for is_stroke in [true, false] {
-        for (number, unit, look, (pivot, reach), paint) in &units {
-            let is_hollow = paint.fill.is_none();
-            if is_stroke && paint.stroke.is_none() || !is_stroke && is_hollow {
-                continue;
-            }
-            let paint = if is_stroke {
-                Paint {
-                    stroke: paint.stroke,
-                    words: paint.words.iter().filter(|_| is_hollow).copied().collect(),
-                    colors: paint.colors.iter().filter(|_| is_hollow).copied().collect(),
-                    decorations: paint
-                        .decorations
-                        .iter()
-                        .filter(|_| is_hollow)
-                        .copied()
-                        .collect(),
-                    has_pictures: is_hollow,
-                    ..Paint::NOTHING
-                }
-            } else {
-                Paint {
-                    stroke: None,
-                    ..paint.clone()
-                }
+        let splits = drawing.splits.iter();
+        let outer = splits.filter_map(|split| split.poses.get(split.unit_of(first)));
+        let poses = drawing.units.get(first).into_iter().chain(outer);
+        let pose = poses.copied().reduce(UnitPose::and);
+        let [lower, upper] = pictures.map(|picture| {
+            let picture = words::seen(picture?, &body.look, scale);
+            let resting = Some((first, grid.area(picture.0)));
+            let picture = match &pose {
+                Some(pose) => distort::distorted(picture, pose, scale),
+                None => picture,
             };
-            drawn.extend(ink(&unit.glyphs, &paint).map(|picture| {
-                let picture = words::seen(picture, look, scale);
-                let resting = Some((*number, grid.area(picture.0)));
-                let splits = drawing.splits.iter();
-                let outer = splits.filter_map(|split| split.poses.get(split.unit_of(*number)));
-                let poses = drawing.units.get(*number).into_iter().chain(outer);
-                let picture = match poses.copied().reduce(UnitPose::and) {
-                    Some(pose) => distort::distorted(picture, &pose, scale),
-                    None => picture,
-                };
-                let (ink, pixels) = distort::lit(picture, drawing, grid);
-                Drawn {
-                    unit: Some(*number),
-                    resting,
-                    pivot: *pivot,
-                    reach: *reach,
-                    ink,
-                    pixels,
-                }
-            }));
+            let (ink, pixels) = distort::lit(picture, drawing, grid);
+            Some(Drawn {
+                unit: Some(first),
+                resting,
+                pivot: body.pivot,
+                reach: body.reach,
+                is_faded,
+                ink,
+                pixels,
+            })
+        });
+        drawn.extend(lower);
+        letters.extend(upper);
+    }
+    drawn.append(&mut letters);
+    // Faded parts span several units and lack the hidden ones, but a slide's clip must not change.
+    let mut faded_ink = Vec::new();
+    if presences
+        .iter()
+        .flatten()
+        .any(|presence| presence.is_clipped)
+    {
+        for body in bodies(block, drawing, &paint, top, false) {
+            let bounds = ink.layers(body.runs).ink();
+            faded_ink.extend(bounds.map(|bounds| (body.first, grid.area(bounds))));
         }
     }
     let (frame, mut parts) = (!drawn.is_empty()).then(|| side_by_side(&drawn, grid))?;
@@ -186,7 +250,8 @@ pub(super) fn draw(
             one.resting
                 .filter(|_| one.unit.is_some() || split.scope == MotionScope::Line)
         };
-        let members = drawn.iter().filter_map(member);
+        let members = drawn.iter().filter(|one| !one.is_faded).filter_map(member);
+        let members = members.chain(faded_ink.iter().copied());
         let measured = units::measure(block, split, line_height, top, members);
         for (part, one) in parts.iter_mut().zip(&drawn) {
             let unit = member(one).and_then(|(first, _)| measured.get(split.unit_of(first)));
@@ -233,6 +298,7 @@ fn side_by_side(drawn: &[Drawn], grid: Grid) -> (framelane_media::Frame, Vec<Par
             area: grid.area(one.ink.framed()),
             pivot: one.pivot,
             reach: one.reach,
+            is_faded: one.is_faded,
             split_units: Default::default(),
         });
     }

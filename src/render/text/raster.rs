@@ -5,22 +5,20 @@ use std::sync::Arc;
 
 use shaders::simd;
 use swash::FontRef;
-use swash::scale::{Render, ScaleContext, Source, StrikeWith};
-use swash::zeno::{Angle, Format, Join, Placement, Stroke, Style, Transform, Vector};
+use swash::scale::{Render, ScaleContext, Scaler, Source, StrikeWith};
+use swash::zeno::{Angle, Format, PathData as _, Placement, Transform, Vector};
 
-use super::edge::edge;
+use super::edge::{self, Contour};
 use super::fonts::{Font, Fonts};
-use super::glyph_cache::{GlyphCache, GlyphKey};
+use super::glyph_cache::{GlyphCache, GlyphKey, Key};
 use super::layout::Glyph;
-use super::paint::{Paint, Slab};
 use super::strike::{self, Strike};
 use framelane_model::composition::Rgba;
-use framelane_model::scene::Mark;
 
 /// How far synthesised italics lean, in degrees.
 pub(super) const SLANT: f32 = 14.0;
 /// How far synthesised bold letters grow on every side, in em: as in browsers.
-const THICKER: f32 = 1.0 / 64.0;
+pub(super) const THICKER: f32 = 1.0 / 64.0;
 
 /// A rectangle of raster pixels; may begin left of or above the origin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -66,11 +64,15 @@ impl Bounds {
 
     /// With a pixel more on every side.
     pub(super) fn framed(self) -> Self {
+        self.grown(1)
+    }
+
+    pub(super) fn grown(self, pixels: i32) -> Self {
         Self {
-            left: self.left - 1,
-            top: self.top - 1,
-            right: self.right + 1,
-            bottom: self.bottom + 1,
+            left: self.left.saturating_sub(pixels),
+            top: self.top.saturating_sub(pixels),
+            right: self.right.saturating_add(pixels),
+            bottom: self.bottom.saturating_add(pixels),
         }
     }
 
@@ -113,225 +115,139 @@ impl Stamp {
         pixels.len()
     }
 
-    fn bounds(&self) -> Bounds {
+    pub(super) fn bounds(&self) -> Bounds {
         match self {
             Self::Mask(bounds, _) | Self::Picture(bounds, _) => *bounds,
         }
     }
 }
 
-/// Draws `glyphs`, moved by `origin`, as `paint` says; only what lies in `window`. Answers
-/// premultiplied RGBA with its place, or `None` when there is no ink.
-pub(super) fn draw(
-    fonts: &Fonts,
-    cache: &mut GlyphCache,
-    glyphs: &[Glyph],
-    origin: (f64, f64),
-    paint: &Paint,
-    window: Bounds,
-) -> Option<(Bounds, Vec<u8>)> {
-    let mut stamps = |stroke: Option<Pen>, of: &dyn Fn(&Glyph) -> bool| -> Vec<Arc<Stamp>> {
-        let glyphs = glyphs.iter().filter(|glyph| of(glyph));
-        let stamps = glyphs
-            .filter_map(|glyph| stamp(fonts, cache, glyph, origin, stroke, paint.fill, window));
-        stamps.collect()
-    };
-    let slab = |slab: &Slab| {
-        let bounds = slab.bounds().cut(window)?;
-        Some(Arc::new(Stamp::Mask(bounds, slab.mask(bounds))))
-    };
-    let plates = paint.plates.iter();
-    let plates =
-        plates.map(|(slabs, color)| (slabs.iter().filter_map(slab).collect(), Some(*color)));
-    let mut layers: Vec<(Vec<Arc<Stamp>>, Option<Rgba>)> = plates.collect();
-    let is_of = |glyph: &Glyph, mark: &Mark| glyph.word.is_some_and(|word| mark.holds(word));
-    let is_marked = |glyph: &Glyph| paint.words.iter().any(|(mark, _)| is_of(glyph, mark));
-    let has_color = |glyph: &Glyph, color: Rgba| glyph.color == Some(color) && !is_marked(glyph);
-    let has_own =
-        |glyph: &Glyph| is_marked(glyph) || glyph.color.is_some() && !paint.colors.is_empty();
-    if let Some((width, color)) = paint.stroke {
-        let pen = Pen {
-            width,
-            is_seen_within: paint.fill.is_none_or(|fill| fill.a < u8::MAX),
+/// A glyph in pixels, with the position of its origin in the raster.
+#[derive(Clone, Copy)]
+pub(super) struct PlacedGlyph {
+    glyph: Glyph,
+    at: (f64, f64),
+}
+
+impl PlacedGlyph {
+    /// `glyph`, moved by `origin`, if it can reach into `window`: no glyph is six times its size.
+    pub(super) fn near(window: Bounds, glyph: Glyph, origin: (f64, f64)) -> Option<Self> {
+        let x = f64::from(glyph.x) + origin.0;
+        // Baselines lie on whole pixels, as in print: horizontal stems stay sharp.
+        let y = (f64::from(glyph.y) + origin.1).round() + f64::from(glyph.drop);
+        let reach = f64::from(glyph.size) * 6.0;
+        let is_near = x + reach >= f64::from(window.left)
+            && x - reach <= f64::from(window.right)
+            && y + reach >= f64::from(window.top)
+            && y - reach <= f64::from(window.bottom);
+        is_near.then_some(Self { glyph, at: (x, y) })
+    }
+
+    pub(super) fn font<'a>(&self, fonts: &'a Fonts) -> &'a Font {
+        fonts.font(self.glyph.font)
+    }
+
+    pub(super) fn key(&self) -> GlyphKey {
+        let glyph = &self.glyph;
+        GlyphKey {
+            font: glyph.font,
+            id: glyph.id,
+            size: glyph.size.to_bits(),
+            position: [self.at.0, self.at.1].map(f64::to_bits),
+            slanted: glyph.slanted,
+            thickened: glyph.thickened,
+        }
+    }
+
+    /// Its outline as polygons in the raster.
+    pub(super) fn contours(
+        &self,
+        fonts: &Fonts,
+        context: &mut ScaleContext,
+    ) -> Option<Vec<Contour>> {
+        let mut scaler = self.scaler(self.font(fonts), context);
+        let mut outline = scaler.scale_outline(self.glyph.id)?;
+        let (thicker, transform) = self.synthesis();
+        if thicker > 0.0 {
+            outline.embolden(thicker, thicker);
+        }
+        if let Some(transform) = &transform {
+            outline.transform(transform);
+        }
+        let size = f64::from(self.glyph.size);
+        Some(edge::flattened(outline.path().commands(), self.at, size))
+    }
+
+    fn mask(&self, font: &Font, context: &mut ScaleContext) -> Option<Stamp> {
+        let (column, part) = split(self.at.0);
+        let (line, below) = split(self.at.1);
+        let (thicker, transform) = self.synthesis();
+        let image = Render::new(&[Source::Outline])
+            .format(Format::Alpha)
+            .offset(Vector::new(part, -below))
+            .embolden(thicker)
+            .transform(transform)
+            .render(&mut self.scaler(font, context), self.glyph.id)?;
+        Stamp::mask(Bounds::of(image.placement, column, line), image.data)
+    }
+
+    fn scaler<'a>(&self, font: &'a Font, context: &'a mut ScaleContext) -> Scaler<'a> {
+        context
+            .builder(font.outlines())
+            .size(self.glyph.size)
+            .normalized_coords(font.coords())
+            .hint(false)
+            .build()
+    }
+
+    /// The pixels by which synthetic bold thickens it, and the transform that follows.
+    fn synthesis(&self) -> (f32, Option<Transform>) {
+        let glyph = &self.glyph;
+        let thicker = if glyph.thickened {
+            glyph.size * THICKER
+        } else {
+            0.0
         };
-        // The outline of filled letters keeps its colour.
-        let own = paint.words.iter().filter(|_| paint.fill.is_none());
-        let is_plain = |glyph: &Glyph| paint.fill.is_some() || !has_own(glyph);
-        layers.push((stamps(Some(pen), &is_plain), Some(color)));
-        for color in paint.colors.iter().filter(|_| paint.fill.is_none()) {
-            layers.push((
-                stamps(Some(pen), &|glyph| has_color(glyph, *color)),
-                Some(*color),
-            ));
-        }
-        for (mark, color) in own {
-            let letters = stamps(Some(pen), &|glyph| is_of(glyph, mark));
-            layers.push((letters, Some(*color)));
-        }
+        // Outlines grow to the right and up.
+        let moved = glyph
+            .thickened
+            .then(|| Transform::translation(-thicker, -thicker));
+        let slant = || Transform::skew(Angle::from_degrees(SLANT), Angle::from_degrees(0.0));
+        let transform = match moved {
+            Some(moved) if glyph.slanted => Some(moved.then(&slant())),
+            None if glyph.slanted => Some(slant()),
+            moved => moved,
+        };
+        (thicker, transform)
     }
-    let mut letters = stamps(None, &|glyph| !has_own(glyph));
-    letters.extend(paint.bars.iter().filter_map(slab));
-    let first_letters = layers.len();
-    layers.push((letters, paint.fill));
-    for color in &paint.colors {
-        layers.push((
-            stamps(None, &|glyph| has_color(glyph, *color)),
-            paint.fill.map(|_| *color),
-        ));
-    }
-    for (decoration, color) in &paint.decorations {
-        layers.push((slab(decoration).into_iter().collect(), Some(*color)));
-    }
-    for (mark, color) in &paint.words {
-        let color = paint.fill.map(|_| *color);
-        layers.push((stamps(None, &|glyph| is_of(glyph, mark)), color));
-    }
-    let ink = layers
-        .iter()
-        .flat_map(|(stamps, _)| stamps)
-        .map(|stamp| stamp.bounds())
-        .reduce(Bounds::union)?
-        .cut(window)?;
-    let is_painted = layers.iter().any(|(_, color)| color.is_some());
-    if !is_painted && !paint.has_pictures {
-        return None;
-    }
-    let mut pixels = vec![0; ink.width() * ink.height() * 4];
-    for (stamps, color) in &layers {
-        // A marked word is small against the whole text.
-        let own = stamps
-            .iter()
-            .map(|stamp| stamp.bounds())
-            .reduce(Bounds::union);
-        if let (Some(own), Some(color)) = (own.and_then(|own| own.cut(ink)), *color) {
-            paint_over(&mut pixels, ink, (own, &covered(stamps, own)), color);
-        }
-    }
-    let opacity = paint.fill.map_or(u8::MAX, |color| color.a);
-    let letters = layers
-        .iter()
-        .skip(first_letters)
-        .filter(|_| paint.has_pictures);
-    for stamp in letters.flat_map(|(stamps, _)| stamps) {
-        if let Stamp::Picture(bounds, picture) = &**stamp {
-            lay_over(&mut pixels, ink, *bounds, picture, opacity);
-        }
-    }
-    Some((ink, pixels))
 }
 
-/// A line along the edges of glyphs.
-#[derive(Debug, Clone, Copy)]
-struct Pen {
-    /// In pixels.
-    width: f32,
-    /// Whether no opaque letter covers the inner half of it.
-    is_seen_within: bool,
-}
-
-/// Renders one glyph, or a line along its edge; `None` if it has no ink or lies outside.
-fn stamp(
+/// Renders one glyph; `None` if it has no ink.
+pub(super) fn stamp(
     fonts: &Fonts,
     cache: &mut GlyphCache,
-    glyph: &Glyph,
-    origin: (f64, f64),
-    stroke: Option<Pen>,
+    placed: &PlacedGlyph,
     fill: Option<Rgba>,
     window: Bounds,
 ) -> Option<Arc<Stamp>> {
-    let font = fonts.font(glyph.font);
-    let x = f64::from(glyph.x) + origin.0;
-    // Baselines lie on whole pixels, as in print: horizontal stems stay sharp.
-    let y = (f64::from(glyph.y) + origin.1).round() + f64::from(glyph.drop);
-    if !near(window, (x, y), f64::from(glyph.size)) {
-        return None;
-    }
+    let font = placed.font(fonts);
+    let (glyph, at) = (&placed.glyph, placed.at);
     let foreground = fill.map_or([0; 4], |fill| [fill.r, fill.g, fill.b, u8::MAX]);
-    let is_colr = font.has_colr() && stroke.is_none();
-    let key = GlyphKey {
+    let is_colr = font.has_colr();
+    let key = Key::Fill {
+        glyph: placed.key(),
         colr: is_colr.then_some((foreground, window)),
-        font: glyph.font,
-        id: glyph.id,
-        size: glyph.size.to_bits(),
-        position: [x, y].map(f64::to_bits),
-        slanted: glyph.slanted,
-        thickened: glyph.thickened,
-        stroke: stroke.map(|pen| (pen.width.to_bits(), pen.is_seen_within)),
     };
     cache.get(key, |scaler| {
         if let Some(strike) = Strike::of(scaler, font.outlines(), glyph.id) {
-            if stroke.is_some() {
-                return None;
-            }
-            let (placement, picture) = strike::scaled(&strike, (x, y), f64::from(glyph.size))?;
+            let (placement, picture) = strike::scaled(&strike, at, f64::from(glyph.size))?;
             return Some(Stamp::Picture(placement, picture));
         }
-        if is_colr && let Some(stamp) = super::colr::draw(font, glyph, (x, y), foreground, window) {
+        if is_colr && let Some(stamp) = super::colr::draw(font, glyph, at, foreground, window) {
             return Some(stamp);
         }
-        outline(scaler, font, glyph, (x, y), stroke)
+        placed.mask(font, scaler)
     })
-}
-
-/// Whether a glyph at `at` can reach into `window`: no glyph is six times its size.
-fn near(window: Bounds, at: (f64, f64), size: f64) -> bool {
-    let reach = size * 6.0;
-    at.0 + reach >= f64::from(window.left)
-        && at.0 - reach <= f64::from(window.right)
-        && at.1 + reach >= f64::from(window.top)
-        && at.1 - reach <= f64::from(window.bottom)
-}
-
-fn outline(
-    scaler: &mut ScaleContext,
-    font: &Font,
-    glyph: &Glyph,
-    (x, y): (f64, f64),
-    stroke: Option<Pen>,
-) -> Option<Stamp> {
-    let (column, part) = split(x);
-    let (line, below) = split(y);
-    let thicker = if glyph.thickened {
-        glyph.size * THICKER
-    } else {
-        0.0
-    };
-    // Outlines grow to the right and up.
-    let moved = glyph
-        .thickened
-        .then(|| Transform::translation(-thicker, -thicker));
-    let slant = Transform::skew(Angle::from_degrees(SLANT), Angle::from_degrees(0.0));
-    let transform = match moved {
-        Some(moved) if glyph.slanted => Some(moved.then(&slant)),
-        None if glyph.slanted => Some(slant),
-        moved => moved,
-    };
-    let mut scaler = scaler
-        .builder(font.outlines())
-        .size(glyph.size)
-        .normalized_coords(font.coords())
-        .hint(false)
-        .build();
-    let offset = Vector::new(part, -below);
-    let mut pen = Stroke::new(stroke.map_or(0.0, |pen| pen.width));
-    pen.join(Join::Round);
-    if stroke.is_some_and(|pen| pen.is_seen_within) {
-        let shaped = (thicker, transform.as_ref());
-        let (placement, mask) = edge(&mut scaler, glyph.id, shaped, offset, pen)?;
-        return Stamp::mask(Bounds::of(placement, column, line), mask);
-    }
-    let style = match stroke {
-        Some(_) => pen.into(),
-        None => Style::default(),
-    };
-    let image = Render::new(&[Source::Outline])
-        .style(style)
-        .format(Format::Alpha)
-        .offset(offset)
-        .embolden(thicker)
-        .transform(transform)
-        .render(&mut scaler, glyph.id)?;
-    Stamp::mask(Bounds::of(image.placement, column, line), image.data)
 }
 
 /// Whole pixels and the rest.
@@ -339,35 +255,6 @@ fn outline(
 fn split(value: f64) -> (i32, f32) {
     let whole = value.floor();
     (whole as i32, (value - whole) as f32)
-}
-
-/// The union of all masks: overlapping glyphs don't darken a translucent colour.
-fn covered(stamps: &[Arc<Stamp>], ink: Bounds) -> Vec<u8> {
-    let mut coverage = vec![0; ink.width() * ink.height()];
-    for stamp in stamps {
-        let Stamp::Mask(bounds, mask) = &**stamp else {
-            continue;
-        };
-        for (from, to) in shared_rows(*bounds, ink, 1) {
-            screen_row(&mut coverage[to], &mask[from]);
-        }
-    }
-    coverage
-}
-
-/// Lays one colour over a picture, as much as is covered in a part of it.
-fn paint_over(pixels: &mut [u8], ink: Bounds, (own, coverage): (Bounds, &[u8]), color: Rgba) {
-    let opaque = u32::from_le_bytes([color.r, color.g, color.b, u8::MAX]);
-    for (from, to) in shared_rows(own, ink, 1) {
-        simd!(
-            for (pixel, covered) in pixels.as_chunks_mut().0[to].iter_mut().zip(&coverage[from]) {
-                source_over(
-                    pixel,
-                    scaled(opaque, scaled((*covered).into(), color.a.into())),
-                );
-            }
-        );
-    }
 }
 
 /// Source-over of a premultiplied picture, made as opaque as the text's colour is.
@@ -395,7 +282,7 @@ pub(super) fn screen(pixels: &mut [u8], ink: Bounds, bounds: Bounds, picture: &[
     }
 }
 
-fn screen_row(below: &mut [u8], above: &[u8]) {
+pub(super) fn screen_row(below: &mut [u8], above: &[u8]) {
     for (below, above) in below.iter_mut().zip(above) {
         let (a, b) = (u16::from(*below), u16::from(*above));
         *below = (a + b - (a * b + 127) / 255).to_le_bytes()[0];
@@ -403,7 +290,7 @@ fn screen_row(below: &mut [u8], above: &[u8]) {
 }
 
 /// For each row that two pictures share, its range in both, with `samples` entries per pixel.
-fn shared_rows(
+pub(super) fn shared_rows(
     from: Bounds,
     to: Bounds,
     samples: usize,
@@ -419,7 +306,7 @@ fn shared_rows(
 
 /// Each of four packed bytes times `factor` ÷ 255, rounded.
 #[inline(always)]
-fn scaled(pixel: u32, factor: u32) -> u32 {
+pub(super) fn scaled(pixel: u32, factor: u32) -> u32 {
     const EVEN: u32 = 0x00ff_00ff;
     let two = |bytes: u32| {
         let product = (bytes & EVEN) * factor + 0x0080_0080;
@@ -430,7 +317,7 @@ fn scaled(pixel: u32, factor: u32) -> u32 {
 
 /// Premultiplied channels are at most alpha, so no sum carries into the next byte.
 #[inline(always)]
-fn source_over(pixel: &mut [u8; 4], above: u32) {
+pub(super) fn source_over(pixel: &mut [u8; 4], above: u32) {
     *pixel = (above + scaled(u32::from_le_bytes(*pixel), 255 - (above >> 24))).to_le_bytes();
 }
 

@@ -5,12 +5,14 @@ use std::ops::Range;
 use shaders::pose::UnitPose;
 
 use super::layout::Block;
+use super::presence::Presence;
 use super::{Drawing, words};
 use crate::PartUnit;
 use framelane_model::scene::{Rect, TextSplit};
 
-/// The ranges of characters that move as one. Drawing them together leaves no seams between joined letters.
-pub(super) fn runs(block: &Block, drawing: &Drawing<'_>) -> Vec<Range<usize>> {
+/// The ranges of characters that move as one. Drawing them together leaves no seams between joined letters. With
+/// `by_presence`, they are all that have the same [`Presence`].
+pub(super) fn runs(block: &Block, drawing: &Drawing<'_>, by_presence: bool) -> Vec<Range<usize>> {
     let are_rigid = drawing.units.iter().all(|pose| *pose == UnitPose::REST);
     let finest = drawing.splits.first().filter(|_| are_rigid);
     let spoken_words_move = words::are_apart(drawing.marks);
@@ -18,7 +20,8 @@ pub(super) fn runs(block: &Block, drawing: &Drawing<'_>) -> Vec<Range<usize>> {
         let character = &block.units[index];
         let unit = finest.map_or(index, |split| split.unit_of(index));
         (
-            unit,
+            (!by_presence).then_some(unit),
+            by_presence.then(|| Presence::of(index, drawing.units, drawing.splits)),
             character.line,
             character.word.filter(|_| spoken_words_move),
         )

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use super::layout::{Block, Glyph, Line, SpokenPart, narrow};
 use super::paint::Paint;
 use super::raster::{self, Bounds};
+use super::rasteriser::{Rasteriser, Run};
 use super::soften::{self, Picture};
+use crate::pixels::round_to_byte;
 use framelane_model::composition::{Rgba, TextStyle};
 use framelane_model::scene::{Mark, WordLook};
 
@@ -32,7 +34,7 @@ pub(super) fn draw(
     style: &TextStyle,
     marks: &[Mark],
     paint: impl Fn(&Block) -> Paint,
-    mut ink: impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
+    ink: &mut Rasteriser<'_>,
     scale: Scale,
 ) -> Option<Picture> {
     let plates = Paint {
@@ -40,7 +42,7 @@ pub(super) fn draw(
         ..Paint::NOTHING
     };
     let mut sheets: Vec<(Picture, bool)> = Vec::new();
-    sheets.extend(ink(&[], &plates).map(|picture| (picture, false)));
+    sheets.extend(ink.draw(&[], plates).map(|picture| (picture, false)));
     let letters = |block: &Block| Paint {
         plates: Vec::new(),
         ..paint(block)
@@ -49,19 +51,41 @@ pub(super) fn draw(
     let animation = style.word_animation.as_ref();
     let is_screened = animation.is_none_or(|animation| animation.color.is_none());
     let lights = marks.iter().filter_map(|mark| {
-        let light = light(block, mark, &mut ink, scale)?;
+        let light = light(block, mark, ink, scale)?;
         Some((light, is_screened))
     });
     sheets.extend(lights);
+    // Outlined words are drawn together, or the outline of one would cover the letters of the next.
+    let mut runs = Vec::new();
     for mark in marks.iter().filter(|mark| !mark.look.is_in_place()) {
-        if mark.look.opacity > 0.0 {
-            let words = block.moved(mark);
-            let drawn = ink(&words.glyphs, &letters(&words).sized(mark.look.scale));
-            sheets.extend(drawn.map(|picture| (seen(picture, &mark.look, scale), false)));
+        let look = &mark.look;
+        if look.opacity <= 0.0 {
+            continue;
+        }
+        let words = block.moved(mark);
+        let paint = letters(&words).sized(look.scale);
+        if paint.stroke.is_some() && look.smear <= 0.0 {
+            runs.push(Run {
+                glyphs: words.glyphs,
+                paint,
+                opacity: round_to_byte(look.opacity * 255.0),
+            });
+        } else {
+            let drawn = ink.draw(&words.glyphs, paint);
+            sheets.extend(drawn.map(|picture| (seen(picture, look, scale), false)));
         }
     }
     let others = block.without(marks);
-    sheets.extend(ink(&others.glyphs, &letters(&others)).map(|picture| (picture, false)));
+    runs.push(Run {
+        paint: letters(&others),
+        glyphs: others.glyphs,
+        opacity: u8::MAX,
+    });
+    let letters = ink.layers(runs).whole();
+    if sheets.is_empty() {
+        return letters;
+    }
+    sheets.extend(letters.map(|picture| (picture, false)));
     laid_over(&sheets)
 }
 
@@ -69,16 +93,15 @@ pub(super) fn draw(
 pub(super) fn light(
     block: &Block,
     mark: &Mark,
-    ink: &mut impl FnMut(&[Glyph], &Paint) -> Option<Picture>,
+    ink: &mut Rasteriser<'_>,
     scale: Scale,
 ) -> Option<Picture> {
     let color = mark.look.glow?;
     let letters = Paint {
         fill: Some(Rgba::BLACK),
-        has_pictures: true,
         ..Paint::NOTHING
     };
-    let drawn = ink(&block.moved(mark).glyphs, &letters)?;
+    let drawn = ink.draw(&block.moved(mark).glyphs, letters)?;
     Some(soften::light(&drawn, scale.em, color, scale.window))
 }
 
@@ -91,7 +114,7 @@ pub(super) fn seen(picture: Picture, look: &WordLook, scale: Scale) -> Picture {
     };
     if look.opacity < 1.0 {
         let faded: [u8; 256] =
-            std::array::from_fn(|code| crate::pixels::round_to_byte(code as f64 * look.opacity));
+            std::array::from_fn(|code| round_to_byte(code as f64 * look.opacity));
         for channel in &mut pixels {
             *channel = faded[usize::from(*channel)];
         }
