@@ -78,9 +78,10 @@ impl TextMeasure for Counted<'_> {
         self.engine.baseline(style, width)
     }
 
-    fn overshoot(&self, style: &TextStyle, width: f64) -> f64 {
+    fn painted(&self, style: &TextStyle, width: f64) -> Option<[f64; 4]> {
         self.run.advance(1);
-        self.engine.overshoot(style, width)
+        self.cache
+            .get(&(style, width), || self.engine.painted(style, width))
     }
 
     fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {

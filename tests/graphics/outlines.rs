@@ -1,5 +1,9 @@
 //! Text outlines, against distances from the plain letters and against twin compositions.
 
+use framelane::composition::time::FrameIndex;
+use framelane::composition::{Json, Limits, validate};
+use framelane::render::text::TextEngine;
+use framelane::timeline::Resolver;
 use serde_json::{Value, json};
 
 use super::{frame, with};
@@ -330,5 +334,55 @@ fn each_frame_of_a_fade_is_drawn_again_and_alike_on_all_backends() {
         let (_, in_sequence) = &all[usize::from(index)];
         assert!(drawn(&scene, in_sequence).bytes == alone.bytes, "{index}");
         against_reference("graphics_fading_outline", &scene, &pictures, &alone);
+    }
+}
+
+#[test]
+fn a_fading_box_shows_its_overflow_exactly_if_it_would_cut_its_text() {
+    let engine = TextEngine::new();
+    let card = |text: &Value, fields: &Value| {
+        let text = with(json!({"type": "text", "font_size": 60, "leading": 1}), text);
+        let card = json!({"type": "box", "duration": 2, "elements": [text]});
+        json!({"width": WIDTH, "height": HEIGHT, "frame_rate": 10, "elements": [with(card, fields)]})
+    };
+    let corrected = |body: &Value| {
+        let limits = Limits::default();
+        let json = Json::parse(body.to_string().as_bytes()).unwrap();
+        let resolver = Resolver {
+            composition: validate(&json, &limits).unwrap().0,
+            sources: Vec::new(),
+            speech: &[],
+            measure: &engine,
+            limits: &limits,
+        };
+        let checked = resolver.resolve_checked(|_, _| true).unwrap();
+        assert_eq!(checked.layout_warnings, [], "{body}");
+        checked.timeline.evaluate(FrameIndex(15)).scene
+    };
+    let fading = json!({"motion": [{"type": "fade", "duration": 0.5}]});
+    let visible = with(fading.clone(), &json!({"overflow": "visible"}));
+    let cases = [
+        (json!({"text": "Café mug 0.3 l"}), true),
+        (json!({"text": "ÅẤ"}), true),
+        (
+            json!({"text": "HH", "leading": 0.85, "text_decoration": "underline"}),
+            true,
+        ),
+        (with(json!({"text": "HH"}), &outline(0.2)), true),
+        (json!({"text": "HHf", "font_style": "italic"}), true),
+        (json!({"text": "HH"}), false),
+        (json!({"text": "mug", "leading": 1.3}), false),
+    ];
+    for (text, is_cut) in cases {
+        let text = with(text, &json!({"font_size": 52}));
+        let [plain, isolated] =
+            [&json!({}), &fading].map(|fields| frame(&card(&text, fields), 15).ink());
+        assert_eq!(
+            plain != isolated,
+            is_cut,
+            "{text}: {plain:?} and {isolated:?}"
+        );
+        let [actual, whole] = [&fading, &visible].map(|fields| corrected(&card(&text, fields)));
+        assert_eq!(actual == whole, is_cut, "{text}");
     }
 }

@@ -341,11 +341,10 @@ impl TextMeasure for TextEngine {
         layout::lay_out(fonts, plans, style, width).baseline
     }
 
-    fn overshoot(&self, style: &TextStyle, width: f64) -> f64 {
+    fn painted(&self, style: &TextStyle, width: f64) -> Option<[f64; 4]> {
         let State { fonts, plans, .. } = &mut *self.state();
         let block = layout::lay_out(fonts, plans, style, width);
-        let outline = style.outline().unwrap_or(0.0) / 2.0 * style.font_size;
-        overshoot::of(fonts, &block).map_or(0.0, |pixels| (pixels + outline).max(0.0))
+        overshoot::painted(fonts, style, &block)
     }
 
     fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {

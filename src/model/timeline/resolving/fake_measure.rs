@@ -21,8 +21,8 @@ impl<T: FakeMeasure> TextMeasure for T {
         style.font_size * (style.leading / 2.0 + 0.3)
     }
 
-    fn overshoot(&self, _: &TextStyle, _: f64) -> f64 {
-        0.0
+    fn painted(&self, _: &TextStyle, _: f64) -> Option<[f64; 4]> {
+        None
     }
 
     fn characters_by_line(&self, style: &TextStyle, _: f64) -> Vec<Vec<usize>> {

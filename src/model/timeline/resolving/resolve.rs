@@ -7,6 +7,7 @@ use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
 use super::cuts::Cuts;
+use super::flex::clipping;
 use super::{auto_hold, covers, hidden_filters, hold};
 use crate::composition::time::MediaTime;
 use crate::composition::{
@@ -111,8 +112,9 @@ pub trait TextMeasure {
     /// Pixels from the top of the first line to its baseline.
     fn baseline(&self, style: &TextStyle, width: f64) -> f64;
 
-    /// Pixels by which glyphs and their outline extend above or below the lines, whichever is more.
-    fn overshoot(&self, style: &TextStyle, width: f64) -> f64;
+    /// The bounds of the glyphs, underlines and outline as they are drawn, in the coordinates of [`TextBlock::ink`].
+    /// `None`: there are none, or only bitmaps.
+    fn painted(&self, style: &TextStyle, width: f64) -> Option<[f64; 4]>;
 
     /// For each line that is not blank, the byte offsets in the caption's text of the characters that [`TextBlock::units`]
     /// counts.
@@ -199,6 +201,7 @@ impl Timeline {
             timeline.crossfades.extend(crossfades.then_some(passage));
             timeline.passages.extend(is_rendered.then_some(passage));
         }
+        timeline.boxes.painted = clipping::painted_texts(&timeline, measure);
         let (raised, hidden) = hidden_filters::raise(&timeline);
         timeline.raised = raised;
         timeline.hold_to_ends(&open_ended);

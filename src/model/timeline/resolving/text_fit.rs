@@ -231,7 +231,12 @@ pub(crate) fn reserve_margins(
     (style.x_inset, style.y_inset) = (x.max(outline), y);
     if style.marquee.is_some() {
         // It is clipped to its box. Whole pixels keep the line where it is.
-        style.y_inset = y.max(measure.overshoot(style, width).ceil());
+        let overshoot = measure
+            .painted(style, width)
+            .map_or(0.0, |[_, top, _, bottom]| {
+                (-top).max(bottom - measure.measure(style, width).height)
+            });
+        style.y_inset = y.max(overshoot.max(0.0).ceil());
     }
 }
 

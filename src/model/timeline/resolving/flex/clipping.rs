@@ -1,15 +1,17 @@
 //! The warning about an isolated box that cuts off a resting child, although nothing asked it to clip.
 
+use std::collections::BTreeMap;
+
 use crate::composition::time::MediaTime;
 use crate::composition::{Aspect, Element, ElementKind, Motion, Primitive, Warning, WarningCode};
 use crate::scene::Homography;
-use crate::timeline::Timeline;
 use crate::timeline::checking::slips::Known;
 use crate::timeline::checking::visibility::text_edges;
 use crate::timeline::correcting::Correction;
 use crate::timeline::evaluating::drawn::{self, Edges, both, clipped, grown, intersection};
 use crate::timeline::evaluating::evaluate::content_area;
 use crate::timeline::evaluating::{layout, looks};
+use crate::timeline::{TextMeasure, Timeline};
 
 /// Pixels that may be cut off without a warning.
 const TOLERANCE: f64 = 1.0;
@@ -39,6 +41,36 @@ pub(crate) fn warnings(
     warnings
 }
 
+/// Whether a box cuts off its children only because it is isolated.
+fn clips_unasked(timeline: &Timeline, element: &Element) -> bool {
+    let mut passages = timeline.passages.iter();
+    let is_isolated =
+        !element.is_plain_box() || passages.any(|passage| passage.touches(element.index));
+    let is_reveal = element.common().animates(&[Aspect::Width, Aspect::Height]);
+    is_isolated && !is_reveal && !element.shows_overflow() && !element.asks_to_clip()
+}
+
+/// Measures the glyphs of the texts in such boxes: a descender or an outline may cross the edge that their lines end at.
+pub(crate) fn painted_texts(
+    timeline: &Timeline,
+    measure: &dyn TextMeasure,
+) -> BTreeMap<usize, Edges> {
+    let composition = &timeline.composition;
+    let clips = |element: &Element| element.flex().is_some() && clips_unasked(timeline, element);
+    let painted = composition.elements.iter().filter_map(|element| {
+        let ElementKind::Text(text) = &element.kind else {
+            return None;
+        };
+        timeline.texts[element.index].filter(|_| text.style.marquee.is_none())?;
+        composition
+            .ancestors(element)
+            .find(|parent| clips(parent))?;
+        let width = layout::text_width(&text.visual, timeline.canvas_of(element).0);
+        Some((element.index, measure.painted(&text.style, width)?))
+    });
+    painted.collect()
+}
+
 struct Survey<'a> {
     timeline: &'a Timeline,
     known: &'a [Known],
@@ -47,11 +79,7 @@ struct Survey<'a> {
 impl Survey<'_> {
     fn warning(&self, element: &Element) -> Option<Warning> {
         let timeline = self.timeline;
-        let mut passages = timeline.passages.iter();
-        let is_isolated =
-            !element.is_plain_box() || passages.any(|passage| passage.touches(element.index));
-        let is_reveal = element.common().animates(&[Aspect::Width, Aspect::Height]);
-        if !is_isolated || is_reveal || element.shows_overflow() || element.asks_to_clip() {
+        if !clips_unasked(timeline, element) {
             return None;
         }
         // A child rests if it is in the same place at two moments, which most entrances precede and most exits follow.
@@ -154,7 +182,15 @@ impl Survey<'_> {
             {
                 return None;
             }
-            ElementKind::Text(_) => text_edges(self.timeline.written(element, at)?, size),
+            ElementKind::Text(_) => {
+                let text = self.timeline.written(element, at)?;
+                let lines = text_edges(text, size);
+                let offset = text.style.top(size.1, text.lines.height);
+                let painted = self.timeline.boxes.painted.get(&element.index);
+                painted.map_or(lines, |&[left, top, right, bottom]| {
+                    both(lines, [left, top + offset, right, bottom + offset])
+                })
+            }
             ElementKind::Shape(shape) if shape.path_fit.is_some() => {
                 shape.fitted_path(size)?.bounds
             }

@@ -40,6 +40,8 @@ pub(crate) struct Layouts {
     overflows: BTreeMap<usize, f32>,
     /// The elements other than boxes that got no width or no height.
     collapsed: Vec<usize>,
+    /// The [painted](TextMeasure::painted) bounds of the texts that a box may cut off, by element index.
+    pub(crate) painted: BTreeMap<usize, [f64; 4]>,
 }
 
 impl Timeline {
