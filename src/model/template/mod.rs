@@ -53,6 +53,7 @@ mod numbers;
 mod order_keys;
 mod origins;
 mod packed;
+mod piles;
 mod placeholders;
 #[cfg(test)]
 mod ranking_tests;

@@ -1,7 +1,5 @@
 //! Templates and values that are valid, but probably not meant. Messages quote no value, because they outlive a purge.
 
-use std::collections::HashSet;
-
 use serde_json::Value;
 
 use super::formula_errors::{IS_FORMULA_ERROR, is_formula_error};
@@ -14,41 +12,6 @@ use crate::composition::{Warning, WarningCode, item, member};
 pub(super) const PADDED: &str = "the number is drawn without its leading or trailing zeros; to keep them, format it, as in {{ price|number(2) }}, or make the variable a text";
 /// The fields whose text is drawn.
 pub(super) const DRAWN: [&str; 3] = ["text", "prefix", "suffix"];
-
-/// Whether two of a repeated element's `copies` have the same time and position. Scenes without `time` are in sequence,
-/// and a box lays out its children.
-pub(super) fn pile_up(container: &Value, copies: &[Value]) -> bool {
-    const PLACEMENT: [&str; 17] = [
-        "time",
-        "x",
-        "y",
-        "x_anchor",
-        "y_anchor",
-        "scale",
-        "z_rotation",
-        "z_index",
-        "keyframes",
-        "motion",
-        "path",
-        "points",
-        "offset_path",
-        "offset_distance",
-        "mask",
-        "trim",
-        "word_animation",
-    ];
-    let placed = copies.iter().filter(|copy| {
-        let is_laid_out =
-            container["type"] == "box" && copy["position"] != "absolute" && copy["type"] != "audio";
-        !is_laid_out
-            && copy["visible"] != false
-            && (copy["type"] != "scene" || !copy["time"].is_null())
-    });
-    let mut seen = HashSet::new();
-    placed
-        .map(|copy| PLACEMENT.map(|field| &copy[field]))
-        .any(|placement| !seen.insert(placement))
-}
 
 /// The path of a value without the index of its list item.
 pub(super) fn unindexed(path: &str) -> String {

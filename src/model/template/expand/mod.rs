@@ -32,7 +32,7 @@ use super::placeholders::Place;
 use super::record::Record;
 use super::scope::Binding;
 use super::variables::{MAX_ITEMS, is_name, is_word_character};
-use super::{MAX_VIOLATIONS, slips};
+use super::{MAX_VIOLATIONS, piles};
 use crate::composition::{Violation, ViolationCode, Warning, item, member};
 
 /// Elements that conditions may drop: 500 for each item of a list of 1,000. They take work, but count towards no size.
@@ -271,7 +271,7 @@ impl<'a> Expansion<'a> {
             }
             let start = list.len();
             self.repeated(template, &item(path, index), &mut list);
-            if list.len() > start + 1 && slips::pile_up(container, &list[start..]) {
+            if list.len() > start + 1 && piles::pile_up(container, &list[start..]) {
                 let pile = (item(path, index), template["id"].as_str().into());
                 // An outer repeat finds it in each of its copies.
                 if !self.links.piles.contains(&pile) {
