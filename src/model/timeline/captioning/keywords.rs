@@ -8,6 +8,7 @@ use icu_properties::props::{GeneralCategory, GeneralCategoryGroup};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::subtitles::Cue;
+use super::word_edges::{WordEdges, is_katakana};
 use super::words::{folded, split};
 use crate::composition::{Emphasis, StyledWord, TextStyle};
 use crate::speech::boundaries::{crosses_sentence, is_one_number};
@@ -96,6 +97,7 @@ impl<'a> Keywords<'a> {
             return found;
         }
         let tokens: Vec<_> = tokens(text).collect();
+        let edges = WordEdges::new(text);
         let splits_number = |edge: usize| match tokens.get(edge.saturating_sub(1)..=edge) {
             Some([(before, token), (after, next)]) => {
                 matches!(&text[before.end..after.start], " " | "-") && is_one_number(token, next)
@@ -115,7 +117,8 @@ impl<'a> Keywords<'a> {
                 Some(entry.map(|entry| (entry, tokens[last].0.end)))
             });
             let whole = nodes.flatten().filter(|(entry, end)| {
-                !crosses_sentence(&split(&text[bytes.start..*end]), &split(&entry.word))
+                edges.is_whole(bytes.start..*end)
+                    && !crosses_sentence(&split(&text[bytes.start..*end]), &split(&entry.word))
             });
             if let Some((entry, end)) = whole.last() {
                 // As on `text`, punctuation is styled where the entry has it too.
@@ -169,9 +172,12 @@ fn is_hangul(character: char) -> bool {
     ('가'..='힣').contains(&character)
 }
 
-/// A word, split from its possessive or its elided article, or into Korean syllables.
+/// A word, split from its possessive or its elided article, or into Korean syllables or katakana.
 fn parts(word: &str) -> Vec<&str> {
     const ELIDED: [&str; 8] = ["l", "d", "qu", "un", "all", "dell", "nell", "sull"];
+    if word.graphemes(true).all(is_katakana) {
+        return word.graphemes(true).collect();
+    }
     let Some((before, after)) = word.split_once(['\'', '’']) else {
         return word.split_inclusive(is_hangul).collect();
     };
@@ -286,6 +292,40 @@ mod tests {
                 expected
             );
         }
+    }
+
+    #[test]
+    fn scripts_without_spaces_match_words_and_not_letters() {
+        let cases = [
+            ("ตา", "ติดตาม[ตา]ของฉัน ตาราง"),
+            ("มาก", "ดี[มาก]ๆ"),
+            ("มาก", "สินค้าดี[มาก]เลย"),
+            ("มา", "ดีมาก [มา]แล้ว"),
+            ("ยา", "พยายามกิน[ยา]ทุกวัน"),
+            ("ราคา", "ลด[ราคา]วันนี้"),
+            ("ส่งฟรี", "วันนี้[ส่งฟรี]ทั่วประเทศ"),
+            ("ลาซาด้า", "ชอบ[ลาซาด้า]มาก"),
+            ("ຕາ", "ຕິດຕາມ [ຕາ]"),
+            (
+                "セール",
+                "本日タイム[セール]開催 バーゲン[セール] [セール]中",
+            ),
+            ("セール", "セールスマン ﾀｲﾑ[ｾｰﾙ] プチ[セール]"),
+            ("アメリカ", "アメリカンコーヒー"),
+            ("クリスマス", "[クリスマス]セール"),
+            ("タイムセール", "[タイムセール]と[タイム・セール]"),
+            ("ライス", "プライス カレー[ライス]"),
+            ("ラム", "プログラム インスタグラム [ラム]"),
+            ("ポート", "サポート パスポート"),
+            ("国家", "中国家庭 [国家]"),
+            ("京都", "東京都と[京都]"),
+            ("学生", "大[学生]"),
+            ("東京", "[東京]タワー [東京]都"),
+        ];
+        let found = cases.map(|(entry, expected)| {
+            styled(&expected.replace(['[', ']'], ""), &[entry], &json!({}))
+        });
+        assert_eq!(found, cases.map(|(_, expected)| expected));
     }
 
     #[test]

@@ -10,4 +10,5 @@ pub mod subtitle_file;
 pub(super) mod subtitle_lines;
 pub mod subtitles;
 pub(super) mod transcripts;
+mod word_edges;
 pub(crate) mod words;
