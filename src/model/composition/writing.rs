@@ -1,75 +1,18 @@
-//! What a text's glyph forms and direction depend on besides its own characters: its language, and the cue around a page.
+//! What a text's glyph forms and direction depend on besides its own characters: its language, the cue around a page, and
+//! the other cues.
 
 use std::ops::Range;
 
-use icu_locale_core::{Locale, subtags};
-use icu_properties::CodePointMapData;
-use icu_properties::props::Script;
+use icu_locale_core::Locale;
 use serde::{Deserialize, Serialize};
 use unicode_bidi::BidiClass;
 
-use super::{TextDirection, TextStyle};
-
-/// The regional forms of Han characters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum HanForms {
-    /// Mainland China and Singapore.
-    Simplified,
-    /// Traditional Chinese.
-    Taiwan,
-    /// Traditional Chinese of Hong Kong and Macao.
-    HongKong,
-    /// Kanji.
-    Japanese,
-    /// Hanja.
-    Korean,
-}
-
-impl HanForms {
-    /// Those that kana or Hangul in `text` imply.
-    pub fn of_text(text: &str) -> Option<Self> {
-        let scripts = CodePointMapData::<Script>::new();
-        let has = |script| text.chars().any(|one| scripts.get(one) == script);
-        if has(Script::Hiragana) || has(Script::Katakana) {
-            Some(Self::Japanese)
-        } else {
-            has(Script::Hangul).then_some(Self::Korean)
-        }
-    }
-
-    /// `None` for other languages, and for Chinese without a script or a region that has one.
-    pub(crate) fn of_locale(locale: &Locale) -> Option<Self> {
-        let id = &locale.id;
-        let script = id.script.as_ref().map(subtags::Script::as_str);
-        let region = id.region.as_ref().map(subtags::Region::as_str);
-        match (id.language.as_str(), script, region) {
-            ("ja", ..) => Some(Self::Japanese),
-            ("ko", ..) => Some(Self::Korean),
-            ("zh" | "yue", Some("Hans"), _) | ("zh", None, Some("CN" | "SG" | "MY")) => {
-                Some(Self::Simplified)
-            }
-            ("zh", _, Some("HK" | "MO")) | ("yue", ..) => Some(Self::HongKong),
-            ("zh", Some("Hant"), _) | ("zh", _, Some("TW")) => Some(Self::Taiwan),
-            _ => None,
-        }
-    }
-
-    /// The suffix of its Noto Sans CJK family.
-    pub fn suffix(self) -> &'static str {
-        match self {
-            Self::Simplified => "SC",
-            Self::Taiwan => "TC",
-            Self::HongKong => "HK",
-            Self::Japanese => "JP",
-            Self::Korean => "KR",
-        }
-    }
-}
+use super::{HanContext, HanForms, TextDirection, TextStyle};
 
 /// The context of a text. The default changes nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Writing {
-    /// They apply unless the text has kana or Hangul.
+    /// They apply unless the text is a Japanese or Korean sentence.
     pub(super) han_forms: Option<HanForms>,
     /// Whether `han_forms` are those of the spoken language, which the transcript then takes.
     pub(super) has_spoken_forms: bool,
@@ -81,10 +24,10 @@ pub struct Writing {
 impl Writing {
     /// That of a text in the `spoken` language, or else in the composition's `locale`, which also supplies a missing script.
     pub(crate) fn of_locales(spoken: Option<&Locale>, locale: Option<&Locale>) -> Self {
-        let spoken_forms = spoken.and_then(HanForms::of_locale);
+        let outer = locale.and_then(|locale| HanForms::of_locale(locale, None));
         Self {
-            han_forms: spoken_forms.or(locale.and_then(HanForms::of_locale)),
-            has_spoken_forms: spoken_forms.is_some(),
+            han_forms: spoken.map_or(outer, |spoken| HanForms::of_locale(spoken, outer)),
+            has_spoken_forms: spoken.and_then(HanForms::named_by).is_some(),
             has_rtl_language: spoken.or(locale).is_some_and(is_rtl),
             lines: Vec::new(),
         }
@@ -143,6 +86,60 @@ impl Letters {
     }
 }
 
+/// The number of words in each direction.
+#[derive(Clone, Copy, Default, Serialize)]
+struct Words {
+    ltr: usize,
+    rtl: usize,
+}
+
+impl Words {
+    fn of<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut words = Self::default();
+        for word in texts.into_iter().flat_map(str::split_whitespace) {
+            match Letters::of(word).first {
+                TextDirection::Ltr => words.ltr += 1,
+                TextDirection::Rtl => words.rtl += 1,
+                TextDirection::Auto => {}
+            }
+        }
+        words
+    }
+}
+
+/// What all cues of a file, a transcript or a paged text say about its language.
+#[derive(Clone, Copy, Serialize)]
+pub(crate) struct FileContext {
+    han: HanContext,
+    words: Words,
+}
+
+impl FileContext {
+    /// `style` is that of the element.
+    pub(crate) fn new(cues: &[String], style: &TextStyle) -> Self {
+        Self {
+            han: HanContext::new(cues, style.writing.han_forms),
+            words: Words::of(cues.iter().map(String::as_str)),
+        }
+    }
+
+    /// The direction of a `cue` with mixed letters, if the other cues decide that. An only cue has its sentences instead.
+    fn direction_of(self, cue: &str) -> Option<TextDirection> {
+        let own = Words::of([cue]);
+        let ltr = self.words.ltr.saturating_sub(own.ltr);
+        let rtl = self.words.rtl.saturating_sub(own.rtl);
+        let has_sentences = || {
+            let inner = cue.trim_matches(|one: char| !one.is_alphanumeric());
+            inner.contains(['\n', '.', '!', '?', '؟'])
+        };
+        if rtl > ltr || ltr == 0 && own.rtl > own.ltr && has_sentences() {
+            return Some(TextDirection::Rtl);
+        }
+        // Latin names can outnumber the other words of a right-to-left cue, so the reverse takes more evidence.
+        (ltr > 2 * (rtl + 1) && own.ltr > own.rtl).then_some(TextDirection::Ltr)
+    }
+}
+
 /// A cue, from which its pages take their [`Writing`].
 pub(crate) struct CueContext<'a> {
     text: &'a str,
@@ -154,13 +151,14 @@ pub(crate) struct CueContext<'a> {
 
 impl<'a> CueContext<'a> {
     /// `style` is that of the element.
-    pub(crate) fn new(text: &'a str, style: &TextStyle) -> Self {
+    pub(crate) fn new(text: &'a str, style: &TextStyle, file: FileContext) -> Self {
         let mut whole = style.writing.clone();
         whole.has_spoken_forms = false;
-        whole.han_forms = HanForms::of_text(text).or(whole.han_forms);
+        whole.han_forms = file.han.forms_of(text);
         let letters = Letters::of(text);
         let direction = match letters.first {
             _ if letters.is_mixed && whole.has_rtl_language => TextDirection::Rtl,
+            first if letters.is_mixed => file.direction_of(text).unwrap_or(first),
             first => first,
         };
         let mut lines = Vec::new();
@@ -194,7 +192,7 @@ impl<'a> CueContext<'a> {
 impl TextStyle {
     /// The forms of the Han characters in `text`, which is that of its caption.
     pub fn han_forms(&self, text: &str) -> Option<HanForms> {
-        HanForms::of_text(text).or(self.writing.han_forms)
+        HanForms::of_text(text, self.writing.han_forms)
     }
 
     /// The Chinese script that the tag in `language` asks for.

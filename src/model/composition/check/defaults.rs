@@ -34,7 +34,6 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
     let canvas = (composition.width, composition.height);
     let locale = composition.locale.as_deref().and_then(parse_locale);
     let is_hosted = composition.is_hosted();
-    let case_locale = locale.clone().filter(has_case_rules);
     for index in 0..composition.elements.len() {
         let element = &composition.elements[index];
         let is_hidden = composition
@@ -91,12 +90,14 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                 if let Some(counter) = &mut style.counter {
                     of_counter(counter, composition.locale.as_deref());
                 }
-                if style.text_transform != TextTransform::None {
-                    style.case_locale = case_locale.as_ref().map(|locale| locale.id.to_string());
-                }
                 // The member `language` has lost its script and region.
                 let spoken = element_at(request, &text.common.path)["language"].as_str();
                 let spoken = spoken.and_then(parse_locale);
+                if style.text_transform != TextTransform::None {
+                    let own = spoken.as_ref().or(locale.as_ref());
+                    let own = own.filter(|own| has_case_rules(own));
+                    style.case_locale = own.map(|own| own.id.to_string());
+                }
                 style.writing = Writing::of_locales(spoken.as_ref(), locale.as_ref());
                 of_text(text, canvas);
                 inherit(text, inherited);

@@ -1,7 +1,7 @@
 //! Rules for cuts, for speech, and for captions that follow a clip.
 
 use crate::composition::fields::report::{Report, item, member};
-use crate::composition::fields::spelled::MAX_SPOKEN;
+use crate::composition::fields::spelled::{MAX_SPOKEN, is_transcribable, unsupported_language};
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Element, ElementKind, TextStyle, Utterance, ViolationCode};
 
@@ -82,6 +82,13 @@ fn cuts(clip: &Clip, is_frozen: bool, path: &str, report: &mut Report<'_>) {
 
 fn captions(style: &TextStyle, path: &str, report: &mut Report<'_>) {
     let (is_transcribed, follows) = (style.transcript_source.is_some(), style.follow.is_some());
+    if let Some(language) = &style.language
+        && is_transcribed
+        && !is_transcribable(language)
+    {
+        let message = unsupported_language(&language.as_str().into());
+        report.violation(&member(path, "language"), ViolationCode::Range, message);
+    }
     for (field, is_wrong, message) in [
         (
             "transcript_source",
@@ -112,11 +119,6 @@ fn captions(style: &TextStyle, path: &str, report: &mut Report<'_>) {
             "captions_output",
             style.exports_cues() && style.cue_field().is_none(),
             "requires captions_url or transcript_source",
-        ),
-        (
-            "language",
-            !is_transcribed && style.language.is_some(),
-            "requires transcript_source",
         ),
         (
             "script",

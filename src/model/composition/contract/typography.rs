@@ -18,7 +18,7 @@ use crate::composition::fields::numbers::{
 };
 use crate::composition::fields::object::object;
 use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
-use crate::composition::fields::spelled::{COLOR, DISTANCE, LANGUAGE, NAME, Spelled};
+use crate::composition::fields::spelled::{COLOR, DISTANCE, NAME, Spelled, TEXT_LANGUAGE};
 use crate::composition::time::MediaTime;
 use crate::composition::{Length, Rgba, Writing};
 
@@ -59,9 +59,9 @@ object! {
         /// ID of a video or audio element whose speech is transcribed and shown as captions instead of `text`. Implies
         /// `follow`, and changes the default style to large, bold, outlined text in the lower third.
         transcript_source: String, optional = CLIP_ID;
-        /// Spoken language for `transcript_source`, such as `en` or `pt-BR`; `zh-CN` and `zh-TW` also choose the script. By
-        /// default it is detected.
-        language: String, optional = LANGUAGE;
+        /// Language, such as `en` or `zh-TW`, which replaces `locale` for glyph forms, direction and case. With
+        /// `transcript_source` it is the spoken one, detected by default; `zh-CN` and `zh-TW` also choose the script.
+        language: String, optional = TEXT_LANGUAGE;
         /// Up to 100 names and terms whose spelling the transcription should prefer.
         word_boost: Vec<String>, or "[]" = WORD_BOOST;
         /// What is said in `transcript_source`. The captions get its words and punctuation, at the transcript's times.
@@ -133,14 +133,14 @@ object! {
         tabular_numbers: bool, or "false" = Bool;
         /// With `background`: one rectangle behind the text, or a rounded or square one behind each line.
         background_style: BackgroundStyle, or "\"block\"" = Choice::<BackgroundStyle>::NEW;
-        /// Base direction of each paragraph. `auto` takes it from the first letter, the cue and the `locale`.
+        /// Base direction of each paragraph. `auto` takes it from the first letter, the cues and the language.
         text_direction: TextDirection, or "\"auto\"" = Choice::<TextDirection>::NEW;
         /// `shrink` lowers `font_size` until the text, with its background and outline, fits its box. If the field is
         /// absent, only a text that would leave the canvas shrinks.
         text_fit: TextFit, or "\"none\"" = Choice::<TextFit>::NEW;
         /// Smallest font size to which a text shrinks, in pixels, greater than 0 and at most 8192.
         min_font_size: f64, or "8" = FONT_SIZE;
-        /// Case conversion, by the rules of the composition's `locale`.
+        /// Case conversion, by the rules of `language` or the composition's `locale`.
         text_transform: TextTransform, or "\"none\"" = Choice::<TextTransform>::NEW;
         /// Seconds to skip at the start of the `captions_url` file. Not allowed with `follow`.
         in_point: MediaTime, or "0" = Seconds::MOMENT;
@@ -169,7 +169,7 @@ object! {
         y_inset: f64;
         /// Whether `words` holds the request's `spans`, which cover the whole text.
         has_spans: bool;
-        /// The composition's `locale`, if that affects `text_transform`.
+        /// Its `language` or the composition's `locale`, if that affects `text_transform`.
         case_locale: Option<String>;
         /// What its language, and the cue of a page, decide about glyph forms and direction.
         writing: Writing;

@@ -28,6 +28,8 @@ const MAX_PRONUNCIATIONS: usize = 100;
 /// Pixels, percent or a viewport unit.
 const LENGTH: &str = r"^-?[0-9]+(\.[0-9]+)?(%|px|vw|vh|vmin|vmax)?$";
 
+const LANGUAGE_TAG: &str = "^[A-Za-z]{2,3}([-_][A-Za-z0-9]+)*$";
+
 /// A value with a spelling.
 pub(crate) struct Spelled<T: 'static> {
     read: fn(&Value) -> Result<T, Misfit>,
@@ -115,7 +117,10 @@ spelled! {
         "7";
     /// A language that Whisper knows, without its region.
     LANGUAGE: String = language,
-        json!({ "type": "string", "pattern": "^[A-Za-z]{2,3}([-_][A-Za-z0-9]+)*$", "maxLength": MAX_NAME }), r#""de""#;
+        json!({ "type": "string", "pattern": LANGUAGE_TAG, "maxLength": MAX_NAME }), r#""de""#;
+    /// The same, or any other language of ISO 639.
+    TEXT_LANGUAGE: String = text_language,
+        json!({ "type": "string", "pattern": LANGUAGE_TAG, "maxLength": MAX_NAME }), r#""de""#;
     /// A BCP 47 tag.
     LOCALE: String = locale, json!({ "type": "string" }), r#""de-DE""#;
     /// A non-empty string of at most 255 characters.
@@ -217,10 +222,20 @@ fn pronunciations(value: &Value) -> Result<BTreeMap<String, String>, Misfit> {
     Ok(read)
 }
 
-fn language(value: &Value) -> Result<String, Misfit> {
+/// Whether Whisper knows the language with this code.
+pub(crate) fn is_transcribable(code: &str) -> bool {
     const KNOWN: &str = "af am ar as az ba be bg bn bo br bs ca cs cy da de el en es et eu fa fi fo fr gl gu ha haw he hi hr ht hu \
         hy id is it ja jw ka kk km kn ko la lb ln lo lt lv mg mi mk ml mn mr ms mt my ne nl nn no oc pa pl ps pt ro ru sa sd si sk sl \
         sn so sq sr su sv sw ta te tg th tk tl tr tt uk ur uz vi yi yo zh";
+    KNOWN.split(' ').any(|known| known == code)
+}
+
+/// The message for a language that cannot be used.
+pub(crate) fn unsupported_language(value: &Value) -> String {
+    format!("unsupported language {value}; use an ISO 639-1 code such as \"en\", or omit it")
+}
+
+fn language(value: &Value) -> Result<String, Misfit> {
     let tag = notation::name(value)?.to_ascii_lowercase();
     let code = match tag.split(['-', '_']).next().unwrap_or_default() {
         "nb" => "no",
@@ -228,11 +243,15 @@ fn language(value: &Value) -> Result<String, Misfit> {
         "fil" => "tl",
         code => code,
     };
-    let known = KNOWN.split(' ').find(|known| *known == code);
-    known.map(str::to_owned).ok_or_else(|| {
-        Misfit::range(format!(
-            "unsupported language {value}; use an ISO 639-1 code such as \"en\", or omit it"
-        ))
+    is_transcribable(code)
+        .then(|| code.to_owned())
+        .ok_or_else(|| Misfit::range(unsupported_language(value)))
+}
+
+fn text_language(value: &Value) -> Result<String, Misfit> {
+    language(value).or_else(|misfit| {
+        let locale = value.as_str().and_then(parse_locale).ok_or(misfit)?;
+        Ok(locale.id.language.to_string())
     })
 }
 

@@ -9,7 +9,7 @@ use super::keywords::{self, Keyword, Keywords};
 use super::paging;
 use super::subtitles::Cue;
 use crate::composition::time::MediaTime;
-use crate::composition::writing::CueContext;
+use crate::composition::writing::{CueContext, FileContext};
 use crate::composition::{TextStyle, Writing};
 use crate::timeline::{Caption, TextMeasure};
 
@@ -22,6 +22,7 @@ pub(crate) struct Track<'a> {
     pub(crate) element: usize,
     pub(crate) style: &'a TextStyle,
     pub(crate) cues: Vec<Cue>,
+    pub(crate) file: FileContext,
     /// The output time from which the cues count.
     pub(crate) origin: MediaTime,
     /// That of the element.
@@ -39,7 +40,7 @@ impl Track<'_> {
         measure: &dyn TextMeasure,
     ) -> Result<Vec<Caption>, (&'static str, String)> {
         let Range { start, end } = self.span;
-        let cues = styled(&self.cues, self.style);
+        let cues = styled(&self.cues, self.style, self.file);
         let seen = shown(self.style, self.origin, &cues, self.max_characters)?
             .into_iter()
             .filter(|one| one.span.0 < end.min(self.output_end) && one.span.1 > start);
@@ -61,17 +62,22 @@ pub(crate) struct StyledCue<'a> {
     pub(crate) writing: Writing,
 }
 
+/// What `cues` decide for one another, in a text of `style`.
+pub(crate) fn file_context(cues: &[Cue], style: &TextStyle) -> FileContext {
+    FileContext::new(&Vec::from_iter(cues.iter().map(Cue::joined_text)), style)
+}
+
 /// Finds the keywords of `cues`, and then pages them.
-fn styled<'a>(cues: &[Cue], style: &'a TextStyle) -> Vec<StyledCue<'a>> {
+fn styled<'a>(cues: &[Cue], style: &'a TextStyle, file: FileContext) -> Vec<StyledCue<'a>> {
     let keywords = Keywords::new(&style.words);
     if style.page_words().is_some() {
-        return paging::of_cues(cues, style, &keywords);
+        return paging::of_cues(cues, style, file, &keywords);
     }
     let found = cues.iter().cloned().zip(keywords.find_in_cues(cues));
     found
         .map(|(cue, keywords)| {
             let text = cue.joined_text();
-            let writing = CueContext::new(&text, style).of_page(0..text.len());
+            let writing = CueContext::new(&text, style, file).of_page(0..text.len());
             StyledCue {
                 cue,
                 keywords,
@@ -196,7 +202,7 @@ mod tests {
             let shown = shown(
                 &text.style,
                 text.common.time,
-                &styled(&cues, &text.style),
+                &styled(&cues, &text.style, file_context(&cues, &text.style)),
                 Limits::default().text_chars,
             )?;
             let shown = shown.into_iter().map(|one| {

@@ -6,7 +6,7 @@ use crate::speech::Speech;
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 
-use super::cue_track::Track;
+use super::cue_track::{Track, file_context};
 use super::subtitle_file;
 use super::subtitles::Cue;
 use super::words::letters;
@@ -228,6 +228,10 @@ impl Timeline {
                     missing.is_none_or(|missing| !missing.is_empty()),
                 );
             }
+            // The cues of a file count even if they are cut. Those of a transcript may not be known then.
+            let whole_file = element
+                .captions_url()
+                .map(|_| file_context(&cues, &text.style));
             let origin = if element.followed().is_some() {
                 let rounds = self.rounds(element, cues.len())?;
                 cues = rounds
@@ -286,6 +290,7 @@ impl Timeline {
             let track = Track {
                 element: element.index,
                 style: &text.style,
+                file: whole_file.unwrap_or_else(|| file_context(&cues, &text.style)),
                 cues,
                 origin,
                 span: begin..end,

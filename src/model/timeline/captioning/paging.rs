@@ -7,7 +7,7 @@ use super::keywords::Keywords;
 use super::subtitles::{Cue, Piece};
 use super::{cues, words};
 use crate::composition::time::MediaTime;
-use crate::composition::writing::CueContext;
+use crate::composition::writing::{CueContext, FileContext};
 use crate::composition::{ElementKind, PageBreaks, TextStyle, TextTransform, Word, WordAnimation};
 use crate::speech::{ends_clause, is_list_number};
 use crate::timeline::evaluating::layout;
@@ -140,6 +140,7 @@ fn near(words: &[Word], span: Span) -> Vec<Span> {
 pub(crate) fn of_cues<'a>(
     cues: &[Cue],
     style: &TextStyle,
+    file: FileContext,
     keywords: &Keywords<'a>,
 ) -> Vec<StyledCue<'a>> {
     let millis = |time: MediaTime| i64::try_from(time.round_to(1000)).unwrap_or(i64::MAX);
@@ -154,7 +155,7 @@ pub(crate) fn of_cues<'a>(
         }
         let (text, timed, ranges) = cues::located_words(cue);
         let span = (cues::millis(cue.start), cues::millis(cue.end));
-        let context = CueContext::new(&text, style);
+        let context = CueContext::new(&text, style, file);
         for page in pages(&text, &timed, &ranges, style, span) {
             let (mut pieces, mut from) = (Vec::new(), page.text.start);
             for index in page.words.clone() {
@@ -317,7 +318,8 @@ fn of_text(
         words: Vec::new(),
         ..style.clone()
     };
-    let context = CueContext::new(&caption.text, style);
+    let file = FileContext::new(&[caption.text.to_string()], style);
+    let context = CueContext::new(&caption.text, style, file);
     let pages = pages(&caption.text, &animation.words, &caption.words, style, span);
     let pages = pages
         .into_iter()

@@ -265,6 +265,16 @@ fn mistakes_name_their_field() {
         ),
         (
             json!({}),
+            transcribed(json!({"language": "zu"})),
+            "[1].language",
+        ),
+        (
+            json!({}),
+            json!({"text": "a", "language": "jp"}),
+            "[1].language",
+        ),
+        (
+            json!({}),
             merged(follow.clone(), &json!({"word_boost": ["a"]})),
             "[1].word_boost",
         ),
