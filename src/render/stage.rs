@@ -103,7 +103,7 @@ impl Stage {
             max_pixels,
             vectors: vectors.map(|source| source.digest).collect(),
             sizes: sizes.collect(),
-            stills: Stills::new(max_pixels),
+            stills: Stills::new(max_pixels).with_han_forms(timeline.composition.han_forms()),
             damaged: BTreeSet::new(),
             texts: Vec::new(),
             shapes: shapes::Shapes::default(),

@@ -32,7 +32,7 @@ pub struct ContentDigest {
 #[derive(Debug)]
 pub struct ContentHasher {
     plan: Plan,
-    /// Each source's bytes and probe.
+    /// Each source's bytes and probe, and the Han forms of an SVG.
     sources: Vec<Digest>,
     /// Each text's style and font file, by the name that scenes use.
     texts: BTreeMap<Digest, Digest>,
@@ -61,8 +61,13 @@ impl ContentHasher {
             (lines.units <= bytes.len())
                 .then(|| (lines.digest, Digest(Sha256::digest(bytes).into())))
         });
+        let han_forms = timeline.composition.han_forms();
+        let sources = timeline.sources.iter().map(|source| {
+            let han_forms = han_forms.filter(|_| source.info.is_vector());
+            digest(&(source, han_forms))
+        });
         Some(Self {
-            sources: timeline.sources.iter().map(digest).collect::<Option<_>>()?,
+            sources: sources.collect::<Option<_>>()?,
             texts: texts.collect::<Option<_>>()?,
             people_model: None,
             plan,
@@ -227,7 +232,8 @@ mod tests {
 
     use super::*;
     use crate::plan::Reuse;
-    use crate::timeline::testing::{frames, timeline, video, with_sound};
+    use crate::timeline::MediaInfo;
+    use crate::timeline::testing::{frames, picture, timeline, video, with_sound};
 
     /// Three seconds: a title in the first, and a transition in the second.
     fn body(url: &str, transition: &str) -> Value {
@@ -239,7 +245,11 @@ mod tests {
     }
 
     fn plan(body: &Value) -> Plan {
-        let timeline = timeline(body, vec![with_sound(video(16, 9, frames(0, 30, 300)), 10)]);
+        plan_of(body, with_sound(video(16, 9, frames(0, 30, 300)), 10))
+    }
+
+    fn plan_of(body: &Value, source: MediaInfo) -> Plan {
+        let timeline = timeline(body, vec![source]);
         let object = ObjectRef {
             key: ObjectKey(String::new()),
             sha256: timeline.sources[0].digest,
@@ -389,6 +399,21 @@ mod tests {
         let mut after = before.clone();
         after["locale"] = json!("ja-JP");
         assert_eq!(changed(&before, &after), [0]);
+    }
+
+    #[test]
+    fn the_han_forms_of_a_locale_change_the_key_of_an_svg_but_not_of_a_photo() {
+        for (container, is_changed) in [("svg", true), ("png", false)] {
+            let [english, japanese] = ["en", "ja"].map(|locale| {
+                let body = json!({"locale": locale, "duration": 1, "background_image_url": "https://example.com/a"});
+                let mut image = picture(16, 9);
+                image.container = container.into();
+                let hasher = ContentHasher::new(plan_of(&body, image)).unwrap();
+                let frames = FrameRange::new(0, 1).unwrap();
+                hasher.segment(frames, &(), || true).unwrap().content
+            });
+            assert_eq!(english != japanese, is_changed, "{container}");
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ mod css;
 #[cfg(test)]
 mod exports;
 mod inline;
+mod languages;
 mod normalize;
 mod transform;
 #[cfg(test)]
@@ -31,9 +32,10 @@ use crate::text::TextEngine;
 use context::Context;
 use framelane_media::Frame;
 use framelane_model::charset::TextFile;
-use framelane_model::composition::WarningCode;
+use framelane_model::composition::{HanForms, WarningCode};
 use framelane_model::timeline::Notice;
 use framelane_types::file_kind;
+use languages::Languages;
 
 /// Largest file: 32 MiB of text.
 const LARGEST: u64 = 32 << 20;
@@ -64,6 +66,16 @@ impl Svg {
         max_pixels: u64,
         text: &TextEngine,
     ) -> Result<Self, RenderError> {
+        Self::open_in(file, max_pixels, text, None)
+    }
+
+    /// The same in a composition whose locale has these `han_forms`.
+    pub(crate) fn open_in(
+        file: &Path,
+        max_pixels: u64,
+        text: &TextEngine,
+        han_forms: Option<HanForms>,
+    ) -> Result<Self, RenderError> {
         let mut bytes = Vec::new();
         File::open(file)
             .and_then(|file| file.take(LARGEST + 1).read_to_end(&mut bytes))
@@ -73,7 +85,7 @@ impl Svg {
             let message = format!("the SVG is larger than the limit of {LARGEST} bytes");
             return Err(RenderError::Limit(message));
         }
-        let context = Context::new(text, max_pixels);
+        let context = Context::new(text, max_pixels, han_forms);
         let (tree, size) = parse(&bytes, &context, 0)?;
         text.check()?;
         Ok(Self {
@@ -89,7 +101,7 @@ impl Svg {
     }
 
     /// Draws it `width` × `height` pixels large.
-    pub(super) fn draw(&self, size: (u32, u32)) -> Result<Frame, RenderError> {
+    pub(crate) fn draw(&self, size: (u32, u32)) -> Result<Frame, RenderError> {
         self.draw_part(size, [[0.0, 1.0]; 2])
     }
 
@@ -160,6 +172,7 @@ fn parse(
     context: &Context<'_>,
     level: u32,
 ) -> Result<(Tree, (f32, f32)), RenderError> {
+    let languages;
     let text = {
         let text = decode(bytes, context)?;
         let text = text.trim_matches(|c| c <= ' ');
@@ -179,12 +192,15 @@ fn parse(
         if root != "svg" {
             return Err(invalid(format!("the root element is `{root:.80}`")));
         }
-        normalize::normalize(&document, context)?
+        languages = Languages::of(&document, context.han_forms);
+        normalize::normalize(&document, &languages, context)?
     };
     let failure = OnceLock::new();
     let fonts = context
         .text
-        .svg_fonts(|code, message| context.warn(code, message));
+        .svg_fonts(languages.usual_forms(), |code, message| {
+            context.warn(code, message);
+        });
     let resolvers = Resolvers {
         image_href: ImageHrefResolver {
             resolve_data: Box::new(|_, data, _, _| {

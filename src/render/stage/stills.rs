@@ -4,12 +4,13 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
+use framelane_model::composition::HanForms;
 use framelane_model::scene::Rect;
 use framelane_types::Digest;
 
 use super::still_cache::{Form, Key, StillCache, Value};
 use crate::RenderError;
-use crate::image::{Level, Still, Svg, crop_edges, decode_image, decode_raster, draw_svg};
+use crate::image::{Level, Still, Svg, crop_edges, decode_image, decode_raster};
 use crate::text::TextEngine;
 
 /// Bytes of decoded stills that are kept where no other bound is set.
@@ -21,6 +22,8 @@ pub(super) struct Stills {
     /// Bytes that the cache may hold.
     pub(super) budget: usize,
     max_pixels: u64,
+    /// Those of the composition's locale, for the text in SVGs.
+    han_forms: Option<HanForms>,
     /// The reductions and crops that need the full size. Such a reduction may be evicted.
     sharp_crops: HashSet<(Key, [u64; 4])>,
     /// The SVG of the latest window. A moving window needs it in every frame.
@@ -33,9 +36,15 @@ impl Stills {
             cache: StillCache::default(),
             budget: DEFAULT_BUDGET,
             max_pixels,
+            han_forms: None,
             sharp_crops: HashSet::new(),
             parsed: Mutex::default(),
         }
+    }
+
+    pub(super) fn with_han_forms(mut self, han_forms: Option<HanForms>) -> Self {
+        self.han_forms = han_forms;
+        self
     }
 
     /// Continues with the stills of earlier runs. Those of other sources get little memory, because this run's
@@ -115,14 +124,14 @@ impl Stills {
         };
         Ok(match (form, decoded) {
             (Form::Vector(size), _) => Value::Still(Still {
-                frame: draw_svg(file, size, max_pixels, text)?,
+                frame: Svg::open_in(file, max_pixels, text, self.han_forms)?.draw(size)?,
                 is_damaged: false,
             }),
             (Form::VectorWindow { size, edges }, _) => {
                 let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
                 let svg = match parsed.take().filter(|(own, _)| *own == source) {
                     Some((_, svg)) => svg,
-                    None => Svg::open(file, max_pixels, text)?,
+                    None => Svg::open_in(file, max_pixels, text, self.han_forms)?,
                 };
                 let frame = svg.draw_part(size, edges.map(|axis| axis.map(f64::from_bits)))?;
                 *parsed = Some((source, svg));

@@ -27,6 +27,7 @@ mod words;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+pub(crate) use fonts::variation_of;
 pub use fonts::{
     FaceInfo, FontFiles, FontPlaces, LARGEST_FONT, Library, bundled_faces, fonts_digest, is_font,
 };

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::Expansion;
 use crate::composition::locale::{DEFAULT_LOCALE, has_case_rules, invalid_locale, parse_locale};
-use crate::composition::{ViolationCode, Writing};
+use crate::composition::{HanForms, ViolationCode, Writing};
 use crate::template::fields::wrong_type;
 use crate::template::placeholders::Place;
 
@@ -37,7 +37,11 @@ impl Expansion<'_> {
 
 fn depends_on(locale: &Locale, container: &Value) -> bool {
     let mut elements = container["elements"].as_array().into_iter().flatten();
+    // Any image may be an SVG with text.
+    let has_image = matches!(container["type"].as_str(), Some("image" | "media"))
+        || container["background_image_url"].is_string();
     container["counter"]["localized"] == true
+        || has_image && HanForms::of_locale(locale, None).is_some()
         || container["text_transform"].is_string() && has_case_rules(locale)
         || container["type"] == "text"
             && Writing::of_locales(None, Some(locale)) != Writing::default()
@@ -139,6 +143,9 @@ mod tests {
             let request = json!({"locale": locale, "variables": {}, "elements": [{"type": "text", "text": "a", "duration": 1}]});
             assert_eq!(expand(&request, &json!({})).unwrap()["locale"], expected);
         }
+        let image = json!({"type": "image", "source_url": "https://example.com/a", "duration": 1});
+        let request = json!({"locale": "ja", "variables": {}, "elements": [image]});
+        assert_eq!(expand(&request, &json!({})).unwrap()["locale"], "ja");
     }
 
     #[test]

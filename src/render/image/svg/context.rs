@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use framelane_model::composition::WarningCode;
+use framelane_model::composition::{HanForms, WarningCode};
 use framelane_model::timeline::Notice;
 
 use crate::RenderError;
@@ -17,15 +17,18 @@ const MAX_NOTICES: usize = 10;
 pub(super) struct Context<'a> {
     pub(super) text: &'a TextEngine,
     pub(super) max_pixels: u64,
+    /// Those of the composition's locale.
+    pub(super) han_forms: Option<HanForms>,
     steps: AtomicUsize,
     notices: Mutex<Vec<Notice>>,
 }
 
 impl<'a> Context<'a> {
-    pub(super) fn new(text: &'a TextEngine, max_pixels: u64) -> Self {
+    pub(super) fn new(text: &'a TextEngine, max_pixels: u64, han_forms: Option<HanForms>) -> Self {
         Self {
             text,
             max_pixels,
+            han_forms,
             steps: AtomicUsize::new(0),
             notices: Mutex::default(),
         }

@@ -8,6 +8,7 @@ use simplecss::DeclarationTokenizer;
 
 use super::context::Context;
 use super::css::{self, Declaration, StyleSheet};
+use super::languages::Languages;
 use super::{DEEPEST, too_many_elements, transform};
 use crate::RenderError;
 
@@ -33,6 +34,7 @@ const MAX_VAR_DEPTH: usize = 16;
 
 pub(super) fn normalize(
     document: &Document<'_>,
+    languages: &Languages,
     context: &Context<'_>,
 ) -> Result<String, RenderError> {
     let mut styles = Vec::new();
@@ -53,6 +55,7 @@ pub(super) fn normalize(
     }
     let mut writer = Writer {
         sheet,
+        languages,
         context,
         scopes: Vec::new(),
         out: String::new(),
@@ -63,6 +66,7 @@ pub(super) fn normalize(
 
 struct Writer<'a> {
     sheet: StyleSheet<'a>,
+    languages: &'a Languages,
     context: &'a Context<'a>,
     /// The custom properties of each open element.
     scopes: Vec<HashMap<String, String>>,
@@ -154,6 +158,7 @@ impl<'a> Writer<'a> {
             };
             attributes.extend(value.map(|value| (name, value)));
         }
+        attributes.extend(self.languages.attribute(node));
         let href = attributes.get("href").filter(|_| node.has_tag_name("use"));
         if href.is_some_and(|href| !href.trim_start().starts_with('#')) {
             self.context.external();

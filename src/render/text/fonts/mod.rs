@@ -23,6 +23,7 @@ use file::{Bytes, describe};
 use library::LazyFile;
 pub use library::{FontPlaces, Library, is_font};
 pub(super) use names::{Found, Resolved};
+pub(crate) use svg::variation_of;
 pub use unpack::LARGEST as LARGEST_FONT;
 use unpack::unpacked;
 

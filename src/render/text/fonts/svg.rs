@@ -1,23 +1,55 @@
 //! Font selection for `<text>` in SVG images: the same families and fallbacks as for text elements.
 
-use framelane_model::composition::WarningCode;
+use framelane_model::composition::{HanForms, WarningCode};
 use resvg::usvg::{Font, FontData, FontFamily, FontKey, FontResolver, FontStyle};
 
-use super::{DEFAULT_FAMILY, FamilyId, Fonts};
+use super::{DEFAULT_FAMILY, EAST_ASIAN, FamilyId, Fonts};
 use crate::text::TextEngine;
 
+/// A resolver learns nothing of a text but its font, so a variation axis that no font has names its Han forms.
+const HAN_AXES: [(HanForms, &str); 5] = [
+    (HanForms::Simplified, "ZHSC"),
+    (HanForms::Taiwan, "ZHTC"),
+    (HanForms::HongKong, "ZHHK"),
+    (HanForms::Japanese, "ZHJP"),
+    (HanForms::Korean, "ZHKR"),
+];
+
+/// The `font-variation-settings` that give a text these `forms`.
+pub(crate) fn variation_of(forms: HanForms) -> String {
+    let axes = HAN_AXES.iter().filter(|(own, _)| *own == forms);
+    axes.map(|(_, tag)| format!("'{tag}' 1")).collect()
+}
+
+fn own_forms(font: &Font) -> Option<HanForms> {
+    let has = |tag: &str| {
+        font.variations()
+            .iter()
+            .any(|one| one.tag == tag.as_bytes())
+    };
+    let (forms, _) = HAN_AXES.into_iter().find(|(_, tag)| has(tag))?;
+    Some(forms)
+}
+
 impl TextEngine {
-    /// A resolver that calls `warn` with the code and message of each substitution.
+    /// A resolver that calls `warn` with the code and message of each substitution. `han_forms` apply to the texts
+    /// without a [variation](variation_of).
     pub(crate) fn svg_fonts(
         &self,
+        han_forms: Option<HanForms>,
         warn: impl Fn(WarningCode, &str) + Send + Sync,
     ) -> impl FontResolver {
-        Resolver { engine: self, warn }
+        Resolver {
+            engine: self,
+            han_forms,
+            warn,
+        }
     }
 }
 
 struct Resolver<'a, W> {
     engine: &'a TextEngine,
+    han_forms: Option<HanForms>,
     warn: W,
 }
 
@@ -66,7 +98,8 @@ impl<W: Fn(WarningCode, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
         let fonts = &mut self.engine.state().fonts;
         let text = character.to_string();
         let default = fonts.resolve(DEFAULT_FAMILY, None);
-        let choices = fonts.choices(&default, super::HanForms::of_text(&text));
+        let forms = own_forms(font).or(self.han_forms);
+        let choices = fonts.choices(&default, forms.or(HanForms::of_text(&text, None)));
         let family = fonts.family_with(&choices, &text);
         if family.is_none() {
             let message =
@@ -75,9 +108,15 @@ impl<W: Fn(WarningCode, &str) + Send + Sync> FontResolver for Resolver<'_, W> {
         }
         // `usvg` sets the whole run in a fallback font that covers it.
         if character.is_alphanumeric() {
+            // The probe reports it, and does not know the locale that chooses the region.
+            let name = fonts.name(family?);
+            let name = if name.starts_with(EAST_ASIAN) {
+                EAST_ASIAN
+            } else {
+                name
+            };
             let message = format!(
-                "the SVG's font lacks letters of its text; using {}. Convert the text to paths",
-                fonts.name(family?)
+                "the SVG's font lacks letters of its text; using {name}. Convert the text to paths"
             );
             (self.warn)(WarningCode::FontSubstituted, &message);
         }
