@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Border, MaskShape, Shadow};
+use super::{Border, MIN_FILLED, MaskShape, Shadow};
 use crate::cpu::simd::{centre, max, min, saturate, single};
 use crate::cpu::{Axis, Row, Rows};
 use crate::simd;
@@ -17,7 +17,7 @@ impl Border {
                 simd!(self.coverage_row(y, 0.0, &mut outer));
                 simd!(self.coverage_row(y, self.width, &mut inner));
             }
-            simd!(self.paint(row, &outer, &inner));
+            simd!(self.paint(y, row, &mut outer, &mut inner));
         })
     }
 
@@ -55,15 +55,30 @@ impl Border {
         }
     }
 
+    /// Draws the border over row `y`, as [`Border::draw`] does. It overwrites both coverages.
     #[inline(always)]
-    fn paint(self, row: &mut Row, outer: &[f32], inner: &[f32]) {
-        let alpha = single(self.color[3]);
-        let min_visible = if self.clips { 0.0 } else { 1.0 };
+    fn paint(self, y: usize, row: &mut Row, outer: &mut [f32], inner: &mut [f32]) {
+        let [left, top, right, bottom] = self.edges.map(single);
+        let opacity = single(self.color[3]);
+        let row_depth = min(centre(y) - top, bottom - centre(y));
+        let coverages = outer.iter_mut().zip(inner.iter_mut());
+        for (x, ((outer, inner), alpha)) in coverages.zip(row[3].iter()).enumerate() {
+            let ring = max(*outer - *inner, 0.0);
+            let depth = min(row_depth, min(centre(x) - left, right - centre(x)));
+            let outline = if self.clips {
+                saturate(0.5 + depth)
+            } else {
+                0.0
+            };
+            let filled = max(max(outline, *outer), max(*alpha, single(MIN_FILLED)));
+            let shown = if self.clips { *outer } else { filled };
+            *outer = (shown - opacity * ring) / filled;
+            *inner = ring;
+        }
+        let (kept, ring) = (&*outer, &*inner);
         for (channel, color) in row.iter_mut().zip(self.color) {
-            for ((value, outer), inner) in channel.iter_mut().zip(outer).zip(inner) {
-                let ring = max(outer - inner, 0.0);
-                *value =
-                    single(color) * ring + *value * max(*outer, min_visible) * (1.0 - alpha * ring);
+            for ((value, kept), ring) in channel.iter_mut().zip(kept).zip(ring) {
+                *value = single(color) * ring + *value * kept;
             }
         }
     }

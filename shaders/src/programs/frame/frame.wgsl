@@ -92,13 +92,16 @@ fn coverage(pixel: vec2<f32>, inset: f32) -> f32 {
 
 @fragment
 fn fs_frame(@builtin(position) position: vec4<f32>) -> @location(0) vec4<f32> {
-    var below = textureLoad(picture, vec2<i32>(floor(position.xy)), 0);
+    let content = textureLoad(picture, vec2<i32>(floor(position.xy)), 0);
     let outer = coverage(position.xy, 0.0);
-    if params.clips != 0u {
-        below *= outer;
-    }
     let ring = outer - min(coverage(position.xy, params.width), outer);
-    return over(params.color * ring, below);
+    // `Border::draw` explains this.
+    let clips = params.clips != 0u;
+    let depth = min(position.xy - params.edges.xy, params.edges.zw - position.xy);
+    let outline = select(0.0, saturate(0.5 + min(depth.x, depth.y)), clips);
+    let filled = max(max(outline, outer), max(content.a, 1e-4));
+    let kept = (select(filled, outer, clips) - params.color.a * ring) / filled;
+    return params.color * ring + content * kept;
 }
 
 fn alpha_at(at: vec2<i32>) -> f32 {

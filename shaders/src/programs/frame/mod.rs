@@ -12,6 +12,9 @@ use crate::cpu::simd::single;
 use crate::raster::{Raster, held};
 use crate::uniform::uniform;
 
+/// The least part of a pixel that a division is by.
+const MIN_FILLED: f64 = 1e-4;
+
 /// Its module.
 pub const SHADER: Shader = Shader {
     name: "frame",
@@ -99,15 +102,33 @@ impl Border {
         (0.5 - (outside + across.max(down).min(0.0) - radius)).clamp(0.0, 1.0)
     }
 
+    /// The coverage of the box without its corners' radius or its mask.
+    fn square_coverage(&self, x: f64, y: f64) -> f64 {
+        let [left, top, right, bottom] = self.edges;
+        let depth = (x - left).min(right - x).min(y - top).min(bottom - y);
+        (0.5 + depth).clamp(0.0, 1.0)
+    }
+
     pub(crate) fn draw(&self, raster: &Raster) -> Raster {
         raster.drawn(|column, line| {
             #[expect(clippy::cast_precision_loss, reason = "a raster's side")]
             let (x, y) = (column as f64 + 0.5, line as f64 + 0.5);
             let outer = self.coverage(x, y, 0.0);
-            let kept = if self.clips { outer } else { 1.0 };
-            let below = raster.at(column, line).map(|channel| channel * kept);
             let ring = outer - self.coverage(x, y, self.width).min(outer);
-            over(self.color.map(|channel| channel * ring), below)
+            let content = raster.at(column, line);
+            // The border hides a part of the pixel, not a share of the content, whose own antialiased edge may be in that
+            // part too. `filled` is the part that the content takes.
+            let outline = if self.clips {
+                self.square_coverage(x, y)
+            } else {
+                0.0
+            };
+            let filled = outline.max(outer).max(content[3]).max(MIN_FILLED);
+            let shown = if self.clips { outer } else { filled };
+            let kept = (shown - self.color[3] * ring) / filled;
+            held(std::array::from_fn(|n| {
+                self.color[n] * ring + content[n] * kept
+            }))
         })
     }
 }
