@@ -278,6 +278,12 @@ pub fn is_damaged_image(file: &Path, max_pixels: u64) -> Result<bool, RenderErro
     Ok(decode_raster(file, max_pixels)?.is_damaged)
 }
 
+/// Whether a raster image decodes to opaque pixels only. Many files have an alpha channel that they do not use.
+#[must_use]
+pub fn is_opaque_image(file: &Path, max_pixels: u64) -> bool {
+    decode_raster(file, max_pixels).is_ok_and(|decoded| decoded.is_opaque())
+}
+
 /// Decodes an image that is neither an SVG nor a GIF.
 pub(crate) fn decode_raster(file: &Path, max_pixels: u64) -> Result<Decoded, RenderError> {
     if is_heif(&head(file)) {

@@ -61,6 +61,10 @@ impl Decoded {
         }
     }
 
+    pub(super) fn is_opaque(&self) -> bool {
+        !self.pixels.has_alpha
+    }
+
     pub(crate) fn bytes(&self) -> usize {
         self.pixels.data.len()
     }

@@ -42,6 +42,14 @@ fn colours_are_premultiplied() {
 }
 
 #[test]
+fn an_unused_alpha_channel_is_opaque() {
+    for (alpha, expected) in [(255, true), (254, false)] {
+        let (_folder, path) = saved("a.png", &png(3, 2, [200, 100, 0, alpha]));
+        assert_eq!(is_opaque_image(&path, 6), expected);
+    }
+}
+
+#[test]
 fn a_picture_over_the_limit_is_refused_by_its_header_alone() {
     let mut bomb = png(1, 1, [0; 4]);
     // The header claims 60000 × 60000; its checksum is made right.

@@ -266,7 +266,7 @@ fn outside_view_box(shape: &Shape, path: &str, report: &mut Report<'_>) {
 }
 
 fn of_box(element: &Element) -> [Dependency; 3] {
-    let is_cover = element.fit() == Fit::Cover;
+    let is_cover = element.fit() == Fit::Cover || element.may_cover_mask();
     let has_camera = element.visual().is_some_and(|visual| {
         visual
             .motion

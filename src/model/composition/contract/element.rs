@@ -60,7 +60,8 @@ object! {
     Image / ImageGiven = "image", tagged {
         /// URL of the image: PNG, JPEG, WebP, GIF, TIFF, BMP, AVIF, HEIC or SVG, detected from the content. Animated images loop.
         source_url: String, required = MEDIA_URL;
-        /// How the image is scaled to its box: `cover` crops, `contain` shows the whole image, `fill` stretches.
+        /// How the image is scaled to its box: `cover` crops, `contain` shows the whole image, `fill` stretches. It
+        /// defaults to `cover` if an opaque image would not fill its `mask_shape`.
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
@@ -387,6 +388,13 @@ impl Element {
             ElementKind::Scene(scene) => scene.has_backdrop(),
             _ => false,
         }
+    }
+
+    /// Whether it is an image that takes `cover` if it is opaque, and would not fill its `mask_shape`.
+    pub fn may_cover_mask(&self) -> bool {
+        matches!(&self.kind, ElementKind::Image(image) if image.visual.mask_shape.is_some()
+            && (image.fit, image.letterbox) == (Fit::Contain, Letterbox::None)
+            && !image.common.stated.has("fit"))
     }
 
     pub(crate) fn letterbox(&self) -> Letterbox {

@@ -1,5 +1,6 @@
-//! Videos that are cropped by a canvas which the request has not chosen.
+//! Videos that are cropped by a canvas which the request has not chosen, and photos that do not fill their mask.
 
+use super::slips::Known;
 use crate::composition::{
     Aspect, CanvasOrigin, Composition, Element, ElementKind, Fit, Length, Limits, Size, Video,
     Warning, WarningCode, scaled_size,
@@ -7,7 +8,7 @@ use crate::composition::{
 use crate::output::Holds;
 use crate::timeline::Timeline;
 use crate::timeline::correcting::{Correction, MAX_CANVAS_SIDE};
-use crate::timeline::evaluating::layout::{Natural, box_size};
+use crate::timeline::evaluating::layout::{Natural, box_size, content_rect};
 
 /// The share of a video's area that may be cropped without a warning. 4:3 loses a quarter.
 const MAX_LOSS: f64 = 0.4;
@@ -52,6 +53,10 @@ pub(crate) fn warnings(
             let canvas = crop
                 .canvas(timeline, limits)
                 .filter(|_| may_shape_canvas(composition, element));
+            // A contained video would not fill its mask.
+            if canvas.is_none() && element.visual().is_some_and(|own| own.mask_shape.is_some()) {
+                continue;
+            }
             corrections.push(canvas.unwrap_or(Correction::Contain(element.index)));
         }
         let message = format!(
@@ -69,6 +74,27 @@ pub(crate) fn warnings(
         ));
     }
     warnings
+}
+
+/// The corrections of the opaque images whose default `fit` gives their `mask_shape` flat sides.
+pub(super) fn unfilled_masks(timeline: &Timeline, known: &[Known]) -> Vec<Correction> {
+    /// A shortfall below this, in pixels, comes from rounding.
+    const TOLERANCE: f64 = 0.01;
+    let is_unfilled = |element: &Element| {
+        let Natural::Picture(width, height) = timeline.natural(element, 0.0)? else {
+            return None;
+        };
+        let size = timeline.placement(element)?.size;
+        let picture = content_rect(Fit::Contain, size, (width, height));
+        let is_resized = element.common().animates(&[Aspect::Width, Aspect::Height]);
+        Some(is_resized || picture.width.min(picture.height) < size.0.min(size.1) - TOLERANCE)
+    };
+    let elements = timeline.composition.elements.iter();
+    elements
+        .filter(|element| element.may_cover_mask() && known[element.index].opaque)
+        .filter(|element| is_unfilled(element) == Some(true))
+        .map(|element| Correction::Cover(element.index))
+        .collect()
 }
 
 /// Whether the default canvas takes the shape of this element's source if it would crop that.

@@ -104,6 +104,7 @@ impl Timeline {
             known,
             corrections,
         ));
+        corrections.extend(super::cropping::unfilled_masks(self, known));
         warnings.extend(self.overflow_warnings(known));
         let mut contrast = super::contrast::Survey::new(self, known);
         warnings.extend(self.visibility_warnings(known, budget, &mut contrast));

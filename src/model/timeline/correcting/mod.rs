@@ -27,6 +27,8 @@ pub(crate) enum Correction {
     Canvas { width: u32, height: u32 },
     /// For `source_cropped` otherwise.
     Contain(usize),
+    /// For an opaque image that would not fill its `mask_shape`.
+    Cover(usize),
     /// For `box_clipped`.
     VisibleOverflow(usize),
     /// For `low_contrast`. The default is white, so black contrasts wherever that does not.
@@ -51,6 +53,10 @@ impl Correction {
             }
             Self::Contain(index) => match &mut elements.get_mut(index)?.kind {
                 ElementKind::Video(video) => video.fit = Fit::Contain,
+                _ => return None,
+            },
+            Self::Cover(index) => match &mut elements.get_mut(index)?.kind {
+                ElementKind::Image(image) => image.fit = Fit::Cover,
                 _ => return None,
             },
             Self::VisibleOverflow(index) => match &mut elements.get_mut(index)?.kind {

@@ -142,6 +142,33 @@ pub(crate) fn all(elements: &[Value]) -> Value {
     json!({"elements": elements})
 }
 
+#[test]
+fn an_opaque_image_fills_its_mask() {
+    let avatar = |name, fields: &Value| {
+        let circle = json!({"width": 300, "height": 300, "mask_shape": "circle"});
+        all(&[source("image", name, &with(circle, fields))])
+    };
+    let cover = json!({"fit": "cover"});
+    for name in ["90x160.jpg", "160x90.jpg"] {
+        is_corrected(&avatar(name, &json!({})), &avatar(name, &cover), "");
+    }
+    let focus = json!({"focus": {"x": 0.5, "y": 0.2}});
+    let stated = avatar("90x160.jpg", &with(focus.clone(), &cover));
+    is_corrected(&avatar("90x160.jpg", &focus), &stated, "");
+    for (name, fields) in [
+        ("90x160.png", json!({})),
+        ("90x160.jpg", json!({"fit": "contain"})),
+        ("90x160.jpg", json!({"letterbox": "blur"})),
+        ("90x160.jpg", json!({"mask_shape": null})),
+        // It fills the circle as it is.
+        ("90x90.jpg", json!({"width": 900})),
+    ] {
+        stays(&avatar(name, &fields), "");
+    }
+    let portrait = source("video", "90x160.mp4", &json!({"mask_shape": "circle"}));
+    stays(&all(&[text(3, &json!({})), portrait]), "");
+}
+
 fn text(letters: usize, fields: &Value) -> Value {
     let text = json!({"type": "text", "text": "w".repeat(letters), "font_size": 80, "duration": 2});
     with(text, fields)
