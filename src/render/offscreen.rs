@@ -4,6 +4,7 @@
 mod crop;
 mod distortion;
 
+use shaders::catalogue::outline;
 use shaders::pose::{Pivot, UnitPose};
 use shaders::programs::frame::{Border, Shadow};
 use shaders::programs::ramp::Mask;
@@ -88,7 +89,8 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
     if let Some(decoration) = &layer.decoration {
         let (region, size) = decorated(layer, decoration, &bench.area);
         let scale = f64::from(size.0) / region.width;
-        bench.stage(region, size, passes(layer, decoration, &region, scale))?;
+        let passes = passes(layer, decoration, &bench.area, &region, scale);
+        bench.stage(region, size, passes)?;
     }
     if let Some(distortion) = &layer.distortion {
         bench.distort(distortion)?;
@@ -246,6 +248,9 @@ fn decorated(layer: &Layer, decoration: &Decoration, area: &Rect) -> (Rect, (u32
         right = right.max(area.x + area.width);
         bottom = bottom.max(area.y + area.height);
     }
+    let outline = decoration.outline_reach();
+    (left, top) = (left - outline, top - outline);
+    (right, bottom) = (right + outline, bottom + outline);
     if let Some(shadow) = &decoration.shadow {
         let (reach, (x, y)) = (shadow.reach(), shadow.offset);
         // The blur has room to every side, also where the shadow does not lie.
@@ -382,25 +387,45 @@ fn moved(pose: &UnitPose, middle: (f64, f64), reach: (f64, f64), size: (f64, f64
         .then(&shifted((pivot.0 + shift.0, pivot.1 + shift.1)))
 }
 
-/// What is drawn round a picture in `region` of the box, with `scale` pixels for each of its units.
-fn passes(layer: &Layer, decoration: &Decoration, region: &Rect, scale: f64) -> Vec<Pass> {
+/// The rectangle whose corners are rounded: a picture at `area` that leaves bars in its box, or else the box, which a border
+/// and a mask always follow.
+fn rounded_rect(layer: &Layer, decoration: &Decoration, area: &Rect) -> Rect {
+    let is_picture = matches!(layer.content, Content::Video { .. } | Content::Still { .. });
+    let follows_picture = is_picture && decoration.border.is_none() && decoration.mask.is_none();
+    let picture = drawn_region(layer, area).filter(|_| follows_picture);
+    picture.unwrap_or(Rect {
+        x: 0.0,
+        y: 0.0,
+        width: layer.size.0,
+        height: layer.size.1,
+    })
+}
+
+/// What is drawn round a picture at `area` in `region` of the box, with `scale` pixels for each of its units.
+fn passes(
+    layer: &Layer,
+    decoration: &Decoration,
+    area: &Rect,
+    region: &Rect,
+    scale: f64,
+) -> Vec<Pass> {
     let mut passes = Vec::new();
     let scaled = |edges: [f64; 4]| edges.map(|edge| edge * scale);
     let (width, color) = decoration.border.unwrap_or((0.0, Rgba::NOTHING));
     if decoration.clips || width > 0.0 {
+        let rect = rounded_rect(layer, decoration, area);
+        let (left, top) = (rect.x - region.x, rect.y - region.y);
         passes.push(Pass::Border(Border {
-            edges: scaled([
-                -region.x,
-                -region.y,
-                layer.size.0 - region.x,
-                layer.size.1 - region.y,
-            ]),
-            radius: decoration.radius * scale,
+            edges: scaled([left, top, left + rect.width, top + rect.height]),
+            radius: decoration.radius.min(rect.width.min(rect.height) / 2.0) * scale,
             width: width * scale,
             color: parts(color),
             clips: decoration.clips,
             mask: decoration.mask,
         }));
+    }
+    if let Some((width, color)) = decoration.outline {
+        passes.push(Pass::filter(outline(width * scale, parts(color))));
     }
     if let Some(shadow) = &decoration.shadow {
         passes.push(Pass::Shadow(Shadow {

@@ -313,7 +313,7 @@ fn table(name: &str) -> Vec<u8> {
 fn still(name: &str) -> Vec<u8> {
     let (width, height) = match name {
         "ramp.png" => (64, 36),
-        "quad.png" => (40, 40),
+        "quad.png" | "white.png" => (40, 40),
         "disc.png" => (48, 48),
         "fine.png" => (160, 90),
         "above.png" | "below.png" => (40, 25),
@@ -325,6 +325,7 @@ fn still(name: &str) -> Vec<u8> {
                 let [r, g, b] = scattered(y * width + x, name == "above.png");
                 [r, g, b, 255]
             }
+            "white.png" => [255; 4],
             "ramp.png" => [byte(x * 4), byte(y * 7), 128, 255],
             "quad.png" => match (x < 20, y < 20) {
                 (true, true) => [255, 0, 0, 255],

@@ -13,6 +13,7 @@ mod transitions;
 
 pub use crate::filters::backdrop::Backdrop;
 pub use crate::filters::matte::MaskMode;
+pub use crate::filters::outline::outline;
 pub use crate::filters::shift::Shift;
 pub use blends::{BLENDS, Blend};
 pub use effects::{EFFECTS, Echo, Effect, Look, Program};

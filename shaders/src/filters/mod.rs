@@ -11,6 +11,7 @@ pub(crate) mod hud;
 pub(crate) mod light;
 pub(crate) mod matte;
 pub(crate) mod motion;
+pub(crate) mod outline;
 pub(crate) mod shift;
 pub(crate) mod space;
 pub(crate) mod tape;

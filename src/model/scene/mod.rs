@@ -441,6 +441,8 @@ pub struct Decoration {
     pub clips: bool,
     /// Width and colour of the border along the box's inner edge.
     pub border: Option<(f64, Rgba)>,
+    /// Width and colour of an outline around the content's opaque parts.
+    pub outline: Option<(f64, Rgba)>,
     /// What lies behind all that is drawn, in its shape.
     pub shadow: Option<Shadow>,
     /// What covers a part of all this.
@@ -458,6 +460,7 @@ impl Decoration {
         radius: 0.0,
         clips: false,
         border: None,
+        outline: None,
         shadow: None,
         wipe: None,
         mask: None,
@@ -466,9 +469,16 @@ impl Decoration {
     /// How far it reaches out of the box at most.
     #[must_use]
     pub fn reach(&self) -> f64 {
-        self.shadow.as_ref().map_or(0.0, |shadow| {
+        let shadow = self.shadow.as_ref().map_or(0.0, |shadow| {
             shadow.reach() + shadow.offset.0.abs().max(shadow.offset.1.abs())
-        })
+        });
+        self.outline_reach() + shadow
+    }
+
+    /// How far the outline reaches out of the content, with its antialiased edge.
+    #[must_use]
+    pub fn outline_reach(&self) -> f64 {
+        self.outline.map_or(0.0, |(width, _)| width + 1.0)
     }
 }
 

@@ -227,6 +227,21 @@ pub struct Wipe {
     pub covers: bool,
 }
 
+impl Wipe {
+    /// The wipe that has this one's direction once its box is flipped along the given axes.
+    #[must_use]
+    pub fn before_flips(self, [horizontal, vertical]: [bool; 2]) -> Self {
+        let direction = match self.direction {
+            Direction::Left if horizontal => Direction::Right,
+            Direction::Right if horizontal => Direction::Left,
+            Direction::Up if vertical => Direction::Down,
+            Direction::Down if vertical => Direction::Up,
+            other => other,
+        };
+        Self { direction, ..self }
+    }
+}
+
 /// A wipe over a part of a raster.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Mask {

@@ -52,9 +52,9 @@ object! {
         x_scale: f64, or "\"100%\"" = FACTOR;
         /// Vertical scale around the anchor, in percent: 100 is the original size.
         y_scale: f64, or "\"100%\"" = FACTOR;
-        /// Mirrors the content horizontally within its box.
+        /// Mirrors the content horizontally within its box. Its shadow and wipes keep their direction.
         flip_horizontal: bool, or "false" = Bool;
-        /// Mirrors the content vertically within its box.
+        /// Mirrors the content vertically in the same way.
         flip_vertical: bool, or "false" = Bool;
         /// Opacity in percent, 0 (transparent) to 100.
         opacity: f64, or "100" = Percent::FROM_ZERO;
@@ -66,11 +66,13 @@ object! {
         clip: bool, or "false" = Bool;
         /// Tint colour, in CSS notation. Its alpha sets the strength.
         color_overlay: Rgba, optional = COLOR;
-        /// Corner radius, in pixels or percent of the box's shorter side.
+        /// Corner radius, in pixels or percent of the box's shorter side. It rounds a contained video or image itself, unless
+        /// that has a border or `letterbox`.
         border_radius: Length, or "0" = DISTANCE;
         /// Border colour, in CSS notation. Set together with `border_width`.
         border_color: Rgba, optional = COLOR;
-        /// Border width, in pixels or percent of the box's shorter side. The border is drawn inside the box.
+        /// Border width, in pixels or percent of the box's shorter side. The border is drawn inside the box. With
+        /// `remove_background`, and neither `mask_shape` nor `border_radius`, it is an outline around the people.
         border_width: Length, or "0" = DISTANCE;
         /// Drop shadow colour, in CSS notation. Required for `shadow_blur`, `shadow_x` and `shadow_y` to
         /// apply.

@@ -53,7 +53,7 @@ impl Timeline {
         let is_off = layer.is_clipped
             && layer
                 .decoration
-                .is_none_or(|decoration| decoration.shadow.is_none())
+                .is_none_or(|decoration| decoration.reach() == 0.0)
             && layer.distortion.is_none()
             && layout::is_off_canvas(layer.size, &layer.transform, view.pixels());
         self.nest(element, (!is_off).then_some(layer)?, at, view)
@@ -134,7 +134,8 @@ impl Timeline {
         }
         pose = poses::zoom_as_scale(element, pose);
         if let Some(wipe) = pose.wipe {
-            decoration.get_or_insert(Decoration::NONE).wipe = Some(wipe);
+            let flips = [visual.flip_horizontal, visual.flip_vertical];
+            decoration.get_or_insert(Decoration::NONE).wipe = Some(wipe.before_flips(flips));
         }
         let distortion = std::mem::replace(&mut pose.distortion, Distortion::NONE);
         let distortion = [distortion, group.distortion]

@@ -238,7 +238,12 @@ pub(crate) fn decoration(
         }
         _ => None,
     };
-    let shadow = shadow.or(own);
+    let mut shadow = shadow.or(own);
+    // A flip mirrors the decorated box, but is meant for its content.
+    if let Some(Shadow { offset: (x, y), .. }) = &mut shadow {
+        *x = if visual.flip_horizontal { -*x } else { *x };
+        *y = if visual.flip_vertical { -*y } else { *y };
+    }
     // The box of a picture ends it anyway.
     let clips = if element.look().is_some() {
         radius > 0.0
@@ -246,10 +251,15 @@ pub(crate) fn decoration(
         visual.clip || radius > 0.0 && matches!(element.kind, ElementKind::Shape(_))
     };
     let clips = clips || visual.mask_shape.is_some();
+    let keyframes = element.common().keyframes.as_ref();
+    let is_framed = clips || keyframes.is_some_and(|keys| keys.border_radius.is_some());
+    let is_outlined = element.removes_background() && !is_framed;
+    let border = border.map(|color| (width, color));
     (clips || border.is_some() || shadow.is_some()).then(|| Decoration {
         radius,
         clips,
-        border: border.map(|color| (width, color)),
+        border: border.filter(|_| !is_outlined),
+        outline: border.filter(|_| is_outlined),
         shadow,
         wipe: None,
         mask: visual.mask_shape,
