@@ -8,7 +8,7 @@ use cluster::model::Failure;
 
 use super::failure;
 use crate::render::graph::{Draw, Source};
-use crate::render::matte::Estimate;
+use crate::render::matte::{Estimate, View};
 use crate::render::occlusion::is_opaque;
 use crate::render::{Graph, Picture};
 use crate::scene::{Content, Layer};
@@ -86,8 +86,9 @@ impl Budget {
                 open.insert(element, pixels * DECODER);
                 if layer.removes_background {
                     let shown = layer.earlier.iter().chain([&layer.content]);
-                    cutouts.extend(shown.map(|content| (content, 4 * pixels)));
-                    estimates.extend(layer.reads());
+                    let view = View::of(layer);
+                    cutouts.extend(shown.map(|content| ((content, view), 4 * pixels)));
+                    estimates.extend(layer.reads().map(|content| (content, view)));
                 }
             }
         }

@@ -3,12 +3,11 @@
 use std::ops::Range;
 
 use framelane_media::{Frame, PixelFormat};
-use shaders::cpu::Rows;
-use shaders::cpu::simd::saturate;
 use shaders::programs::planes::cpu::yuv_to_rgb;
 
-use super::map::{Map, Part, Size, convolved, resized, stacked, stretch};
-use super::{SIDE, readable};
+use super::map::{Map, Part, Size, convolved, stacked, stretch, stretched};
+use super::search::{Finding, Infer};
+use super::{View, readable};
 use crate::RenderError;
 use crate::cpu::frames::{Bitmap, sample_plane};
 use crate::pixels::{index, plane_size};
@@ -16,17 +15,20 @@ use crate::yuv::rgb_matrix;
 
 /// The longer side of the copy in which the matte is computed, and radii are measured.
 const WORKING_SIDE: usize = 640;
+/// A part of the frame is reduced like the whole, so that it costs no more, but not below this longer side.
+const MIN_WORKING_SIDE: usize = 480;
+/// The share of a person that the whole frame may lack against a view. If it lacks more, it has found someone else.
+const MAX_LOST_IN_WHOLE: f64 = 0.5;
+/// The same for tiles, which lose the shoulders of a person who is wider than one.
+const MAX_LOST_IN_TILES: f64 = 0.1;
 /// The blur that keeps noise from counting as motion: a Gaussian with a sigma of 1.5.
 const NOISE_BLUR: [f32; 9] = [0.029, 0.135, 0.411, 0.801, 1.0, 0.801, 0.411, 0.135, 0.029];
-/// The margin around the people for the second inference: a fraction of their extent, and at least one of the frame.
-const MARGIN: f64 = 0.15;
-const MIN_MARGIN: f64 = 0.06;
-/// The largest share of undecided values among those that may be people.
-const MAX_UNDECIDED: f64 = 0.15;
 
-/// The model's result for one frame, with a small copy of that frame.
+/// The model's result for a view of one frame, with a small copy of that view.
 #[derive(Debug, Clone)]
 pub struct Estimate {
+    /// The view's pixels in the frame.
+    pub(super) part: Part,
     pub(super) colors: [Map; 3],
     pub(super) denoised: [Map; 3],
     /// The probability of a person.
@@ -49,53 +51,38 @@ impl Estimate {
     /// The memory of one, at most.
     pub const BYTES: u64 = (7 * size_of::<f32>() * WORKING_SIDE * WORKING_SIDE) as u64;
 
-    /// Runs the model on the whole frame, and again on the mirrored part with the people, which it then sees in more
-    /// detail. `infer` takes three planes of [`SIDE`]² values from 0 to 1, and returns one.
+    /// Finds the people in a `view` of the frame. `infer` takes three planes of [`SIDE`](super::SIDE)² values from 0 to 1,
+    /// and returns one.
     ///
     /// # Errors
     /// Those of `infer`, or an incomplete frame.
     pub fn new<E: From<RenderError>>(
         frame: &Frame,
+        view: View,
         mut infer: impl FnMut(Vec<f32>) -> Result<Vec<f32>, E>,
     ) -> Result<Self, E> {
-        let colors: [Map; 3] = Map::collect(reduced(&readable(frame)?));
-        let size = colors[0].size;
-        let mut infer = |input: Vec<f32>| -> Result<Vec<f32>, E> {
-            let mut output = infer(input)?;
-            output.resize(SIDE * SIDE, 0.0);
-            output
-                .iter_mut()
-                .for_each(|value| *value = saturate(*value));
-            Ok(output)
-        };
-        let first = Map::new(
-            (SIDE, SIDE),
-            infer(tensor(&colors, &[0..size.0, 0..size.1]))?,
-        );
-        let mut person = vec![0.0; size.0 * size.1];
-        if let Some(part) = around_people(&first, size) {
-            let second = Map::new(
-                (SIDE, SIDE),
-                mirrored(infer(mirrored(tensor(&colors, &part)))?),
-            );
-            add_half(&mut person, size.0, second, part);
+        let frame = readable(frame)?;
+        let part = view.pixels(size_of_frame(&frame));
+        let colors = reduced(&frame, &part);
+        let mut finding = Finding::of_image(&colors, &mut infer)?;
+        if finding.verdict() != Verdict::Clear && view != View::WHOLE {
+            let other = in_whole_frame(&frame, &part, colors[0].size, &mut infer)?;
+            if other.verdict() == Verdict::Clear && other.improves(&finding, MAX_LOST_IN_WHOLE) {
+                finding = other;
+            }
         }
-        let undecided = count(&first, |value| value > 0.1 && value < 0.9);
-        let is_blurry = undecided > MAX_UNDECIDED * count(&first, |value| value > 0.1);
-        add_half(&mut person, size.0, first, [0..size.0, 0..size.1]);
-        let person = Map::new(size, person);
-        let verdict = if count(&person, |value| value > 0.5) == 0.0 {
-            Verdict::Nobody
-        } else if is_blurry {
-            Verdict::Blurry
-        } else {
-            Verdict::Clear
-        };
+        if !finding.is_settled()
+            && let Some(other) = Finding::of_tiles(&colors, &mut infer)?
+            && other.improves(&finding, MAX_LOST_IN_TILES)
+        {
+            finding = other;
+        }
         Ok(Self {
             denoised: convolved(stacked(&colors), NOISE_BLUR),
-            verdict,
+            verdict: finding.verdict(),
+            person: finding.person,
+            part,
             colors,
-            person,
         })
     }
 
@@ -106,77 +93,51 @@ impl Estimate {
     }
 }
 
-/// The frame over black, area-averaged to at most [`WORKING_SIDE`].
-fn reduced(frame: &Frame) -> Rows {
-    let (width, height) = (index(frame.width), index(frame.height));
-    let longer = width.max(height).max(WORKING_SIDE);
-    let side = |length: usize| ((length * WORKING_SIDE + longer / 2) / longer).max(1);
-    let size = (side(width), side(height));
+fn size_of_frame(frame: &Frame) -> Size {
+    (index(frame.width), index(frame.height))
+}
+
+/// The people that the model finds in `part` when it sees the whole frame, at `size`. A part may show too little of a person.
+fn in_whole_frame<E>(
+    frame: &Frame,
+    [columns, rows]: &Part,
+    size: Size,
+    infer: &mut impl Infer<E>,
+) -> Result<Finding, E> {
+    let (width, height) = size_of_frame(frame);
+    let colors = reduced(frame, &[0..width, 0..height]);
+    let copy = colors[0].size;
+    let edges = [
+        scaled(columns, copy.0 as f64 / width as f64),
+        scaled(rows, copy.1 as f64 / height as f64),
+    ];
+    Ok(Finding::of_image(&colors, infer)?.cropped(edges, size))
+}
+
+fn scaled(span: &Range<usize>, scale: f64) -> (f64, f64) {
+    (span.start as f64 * scale, span.end as f64 * scale)
+}
+
+/// A part of the frame over black, area-averaged to at most [`WORKING_SIDE`].
+fn reduced(frame: &Frame, [columns, rows]: &Part) -> [Map; 3] {
+    let longer = columns.len().max(rows.len());
+    let like_whole = longer * WORKING_SIDE / index(frame.width.max(frame.height));
+    let target = like_whole.max(MIN_WORKING_SIDE).min(longer);
+    let side = |length: usize| ((length * target + longer / 2) / longer).max(1);
+    let size = (side(columns.len()), side(rows.len()));
     let PixelFormat::I420(color) = frame.format else {
-        return resized(Bitmap::opaque(frame.clone()).all_rows(), size);
+        let edges = [scaled(columns, 1.0), scaled(rows, 1.0)];
+        let image = Bitmap::opaque(frame.clone()).all_rows();
+        return Map::collect(stretched(image, edges, size));
     };
     let planes = [0, 1, 2].map(|plane| {
         let samples = plane_size(frame, plane);
-        let subsampling = if plane == 0 { 1.0 } else { 2.0 };
-        let axis = |pixels: usize, samples: u32, count| {
-            stretch((0.0, pixels as f64 / subsampling), index(samples), count)
-        };
+        let scale = if plane == 0 { 1.0 } else { 0.5 };
         let axes = [
-            axis(width, samples.0, size.0),
-            axis(height, samples.1, size.1),
+            stretch(scaled(columns, scale), index(samples.0), size.0),
+            stretch(scaled(rows, scale), index(samples.1), size.1),
         ];
         sample_plane(&frame.planes[plane], axes)
     });
-    yuv_to_rgb(planes, rgb_matrix(color))
-}
-
-/// The model's input for a part of the image.
-fn tensor(colors: &[Map; 3], [columns, rows]: &Part) -> Vec<f32> {
-    let (width, height) = colors[0].size;
-    let axis =
-        |part: &Range<usize>, length| stretch((part.start as f64, part.end as f64), length, SIDE);
-    let planes: [Map; 3] =
-        Map::collect(stacked(colors).resample(axis(columns, width), axis(rows, height)));
-    planes.each_ref().map(|plane| &plane.values[..]).concat()
-}
-
-fn mirrored(mut planes: Vec<f32>) -> Vec<f32> {
-    planes.chunks_exact_mut(SIDE).for_each(<[f32]>::reverse);
-    planes
-}
-
-fn count(map: &Map, matches: impl Fn(f32) -> bool) -> f64 {
-    map.values.iter().filter(|value| matches(**value)).count() as f64
-}
-
-/// The bounding box of the people in the model's `output`, with its margin, in an image of `size`.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the edges are within the image"
-)]
-fn around_people(output: &Map, size: Size) -> Option<Part> {
-    let [columns, rows] = output.bounds(0.5)?;
-    let widened = |people: Range<usize>, length: usize| {
-        let [start, end] = [people.start, people.end].map(|edge| edge as f64 / SIDE as f64);
-        let margin = (MARGIN * (end - start)).max(MIN_MARGIN);
-        let edge = |fraction: f64| fraction.clamp(0.0, 1.0) * length as f64;
-        edge(start - margin).floor() as usize..edge(end + margin).ceil() as usize
-    };
-    Some([widened(columns, size.0), widened(rows, size.1)])
-}
-
-/// Adds half of the model's `output` to a part of `sum`, whose rows have this `width`.
-fn add_half(sum: &mut [f32], width: usize, output: Map, [columns, rows]: Part) {
-    let [output] = Map::collect(resized(stacked(&[output]), (columns.len(), rows.len())));
-    for (y, row) in sum
-        .chunks_exact_mut(width)
-        .skip(rows.start)
-        .take(rows.len())
-        .enumerate()
-    {
-        for (total, value) in row[columns.clone()].iter_mut().zip(output.row(y)) {
-            *total += value / 2.0;
-        }
-    }
+    Map::collect(yuv_to_rgb(planes, rgb_matrix(color)))
 }

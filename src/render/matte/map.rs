@@ -164,8 +164,14 @@ pub(super) fn stretch((start, end): (f64, f64), length: usize, count: usize) -> 
 
 /// The whole image at another size.
 pub(super) fn resized(rows: Rows, size: Size) -> Rows {
-    let whole = |length: usize, count| stretch((0.0, length as f64), length, count);
-    let (horizontal, vertical) = (whole(rows.width, size.0), whole(rows.height, size.1));
+    let edges = [(0.0, rows.width as f64), (0.0, rows.height as f64)];
+    stretched(rows, edges, size)
+}
+
+/// The part of an image between two columns and two rows, at another size.
+pub(super) fn stretched(rows: Rows, [across, down]: [(f64, f64); 2], size: Size) -> Rows {
+    let horizontal = stretch(across, rows.width, size.0);
+    let vertical = stretch(down, rows.height, size.1);
     rows.resample(horizontal, vertical)
 }
 

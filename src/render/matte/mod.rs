@@ -1,11 +1,13 @@
-//! Background removal. The result depends only on a frame and its predecessors, and is computed on the CPU for both
+//! Background removal. The result depends only on a view, a frame and its predecessors, and is computed on the CPU for both
 //! backends. The caller runs the model.
 
 mod estimate;
 mod map;
 mod refine;
+mod search;
 #[cfg(test)]
 mod tests;
+mod view;
 
 use std::ops::Range;
 
@@ -17,6 +19,7 @@ use shaders::simd;
 
 pub use self::estimate::{Estimate, Verdict};
 use self::map::{Map, stacked, stretch};
+pub use self::view::View;
 use crate::RenderError;
 use crate::cpu::frames::{Bitmap, rgba};
 use crate::pixels::{index, is_whole};
@@ -24,8 +27,8 @@ use crate::pixels::{index, is_whole};
 /// The width and height of the model's input and output.
 pub const SIDE: usize = 256;
 
-/// The people of `frame`, as premultiplied RGBA. `estimate` is its own, and `previous` are those of the source frames
-/// before it, the oldest first.
+/// The people in a view of `frame`, as premultiplied RGBA of the frame's size. `estimate` is its own, and `previous` are
+/// those of the same view in the source frames before it, the oldest first.
 ///
 /// # Errors
 /// When the frame is incomplete.
@@ -47,8 +50,8 @@ pub fn cut_out(
         let coefficients = refine::guided(&colors, &person.cropped(&region));
         let surroundings = refine::surroundings(&colors, &coefficients);
         let [columns, rows] = region;
-        let across = Scale::new(columns, person.size.0, size.0);
-        let down = Scale::new(rows, person.size.1, size.1);
+        let across = Scale::new(columns, person.size.0, &estimate.part[0]);
+        let down = Scale::new(rows, person.size.1, &estimate.part[1]);
         let mut coefficients = stacked(&coefficients).resample(across.filter(), down.filter());
         let mut image = image.rows(across.part.clone()).with_alpha();
         let (mut row, mut factors) = (image.buffer(), coefficients.buffer());
@@ -159,14 +162,19 @@ struct Neighbours {
 struct Scale {
     region: Range<usize>,
     part: Range<usize>,
+    /// The first pixel of the copy.
+    origin: usize,
     /// Samples of the copy per pixel.
     step: f64,
 }
 
 impl Scale {
-    fn new(region: Range<usize>, samples: usize, pixels: usize) -> Self {
+    fn new(region: Range<usize>, samples: usize, view: &Range<usize>) -> Self {
+        let (origin, pixels) = (view.start, view.len());
         Self {
-            part: (region.start * pixels).div_ceil(samples)..region.end * pixels / samples,
+            part: origin + (region.start * pixels).div_ceil(samples)
+                ..origin + region.end * pixels / samples,
+            origin,
             step: samples as f64 / pixels as f64,
             region,
         }
@@ -174,7 +182,7 @@ impl Scale {
 
     /// The position in the region of a position in the part.
     fn position(&self, pixels: f64) -> f64 {
-        (self.part.start as f64 + pixels) * self.step - self.region.start as f64
+        ((self.part.start - self.origin) as f64 + pixels) * self.step - self.region.start as f64
     }
 
     fn filter(&self) -> Axis {

@@ -1,7 +1,10 @@
 //! Scenes with a known matte: a red disc on blue. The stand-in model sees red, coarsely.
 
+use framelane_model::scene::{Homography, Layer, Rect};
+
 use super::*;
 use crate::rgba_frame;
+use crate::testing::layer;
 use crate::yuv::i420_from_rgba;
 
 const SIZE: (u32, u32) = (960, 540);
@@ -33,7 +36,7 @@ fn estimate(frame: &Frame, confidence: f32) -> Estimate {
         let output = (0..SIDE * SIDE).map(|at| if red(at) > 0.49 { confidence } else { 0.0 });
         Ok::<_, RenderError>(output.collect())
     };
-    Estimate::new(frame, model).unwrap()
+    Estimate::new(frame, View::WHOLE, model).unwrap()
 }
 
 fn pixel(frame: &Frame, x: u32, y: u32) -> [f32; 4] {
@@ -111,5 +114,152 @@ fn existing_alpha_is_multiplied_at_any_size() {
             pixel(&cut_out(&odd, &estimate(&odd, 1.0), &[]).unwrap(), 0, 0)[3],
             255.0
         );
+    }
+}
+
+/// Discs with a radius of 60 on the wall, within black bars above and below.
+fn call(size: (u32, u32), centres: &[(f32, f32)], bar: u32) -> Frame {
+    image(size, |x, y| {
+        let inside =
+            |(left, top): &(f32, f32)| (x as f32 + 0.5 - left).hypot(y as f32 + 0.5 - top) < 60.0;
+        let [r, g, b] = if y < bar || y >= size.1 - bar {
+            [0.0; 3]
+        } else if centres.iter().any(inside) {
+            PERSON
+        } else {
+            // A wall is not flat.
+            WALL.map(|level| level - ((x / 8 + y / 8) % 2 * 20) as f32)
+        };
+        [r, g, b, 255.0]
+    })
+}
+
+/// The cutout of a view, its verdict and the number of inferences. Like the real model, this one hesitates unless a person
+/// fills a good part of its input.
+fn short_sighted(frame: &Frame, view: View) -> (Frame, Verdict, usize) {
+    let mut inferences = 0;
+    let model = |input: Vec<f32>| {
+        inferences += 1;
+        let red = &input[..SIDE * SIDE];
+        let runs = red
+            .chunks(SIDE)
+            .flat_map(|row| row.split(|value| *value <= 0.49));
+        let (left, right) = (red[SIDE * SIDE / 2], red[SIDE * SIDE / 2 + SIDE - 1]);
+        let is_sliver = left > 0.49 && right > 0.49;
+        let is_near = runs.map(<[f32]>::len).max() > Some(SIDE / 6);
+        let confidence = if is_near && !is_sliver { 1.0 } else { 0.3 };
+        let output = red
+            .iter()
+            .map(|value| if *value > 0.49 { confidence } else { 0.0 });
+        Ok::<_, RenderError>(output.collect())
+    };
+    let estimate = Estimate::new(frame, view, model).unwrap();
+    (
+        cut_out(frame, &estimate, &[]).unwrap(),
+        estimate.verdict(),
+        inferences,
+    )
+}
+
+/// The intersection over union of a cutout with the red of its frame, within `[left, top, right, bottom]`.
+fn overlap(cutout: &Frame, frame: &Frame, [left, top, right, bottom]: [u32; 4]) -> f64 {
+    let (mut both, mut either) = (0.0, 0.0);
+    for (x, y) in (top..bottom).flat_map(|y| (left..right).map(move |x| (x, y))) {
+        let (is_kept, is_person) = (
+            pixel(cutout, x, y)[3] > 127.0,
+            pixel(frame, x, y)[0] > 127.0,
+        );
+        both += f64::from(is_kept && is_person);
+        either += f64::from(is_kept || is_person);
+    }
+    both / either
+}
+
+/// The view of a layer that is cropped to these pixels of a frame of `size`.
+fn cropped(size: (u32, u32), edges: [u32; 4]) -> View {
+    let [left, top, right, bottom] = edges.map(f64::from);
+    let (width, height) = (f64::from(size.0), f64::from(size.1));
+    View::of(&Layer {
+        part: Rect {
+            x: left / width,
+            y: top / height,
+            width: (right - left) / width,
+            height: (bottom - top) / height,
+        },
+        ..layer((100.0, 100.0), Homography::IDENTITY)
+    })
+}
+
+#[test]
+fn the_model_sees_what_a_crop_or_zoom_shows() {
+    let size = (1600, 900);
+    let frame = call(size, &[(1401.0, 700.0)], 0);
+    let webcam = [1241, 581, 1561, 821];
+    let zoomed = Layer {
+        area: Rect {
+            x: -1241.0,
+            y: -581.0,
+            width: 1600.0,
+            height: 900.0,
+        },
+        ..layer((320.0, 240.0), Homography::IDENTITY)
+    };
+    assert_eq!(short_sighted(&frame, View::WHOLE).1, Verdict::Nobody);
+    for source in [&frame, &i420_from_rgba(&frame)] {
+        for view in [cropped(size, webcam), View::of(&zoomed)] {
+            let (cutout, verdict, inferences) = short_sighted(source, view);
+            assert_eq!((verdict, inferences), (Verdict::Clear, 2));
+            let overlap = overlap(&cutout, &frame, webcam);
+            assert!(overlap > 0.98, "{overlap}");
+        }
+    }
+}
+
+#[test]
+fn a_crop_that_shows_too_little_is_cut_from_the_whole_frame() {
+    let frame = call((320, 240), &[(160.0, 120.0)], 0);
+    let sliver = [150, 0, 170, 240];
+    let (cutout, verdict, _) = short_sighted(&frame, cropped((320, 240), sliver));
+    assert_eq!(verdict, Verdict::Clear);
+    assert!(overlap(&cutout, &frame, sliver) > 0.98);
+}
+
+#[test]
+fn a_moving_crop_has_few_views_and_each_covers_it() {
+    let size = (1000, 1000);
+    let mut views = Vec::new();
+    for left in 0..500 {
+        let view = cropped(size, [left, 0, left + 300, 1]);
+        let [columns, rows] = view.pixels((1000, 1000));
+        let left = left as usize;
+        assert!(columns.start <= left && columns.end >= left + 300 && columns.len() < 340);
+        assert!(rows.contains(&0));
+        views.push(view);
+    }
+    views.dedup();
+    assert!(views.len() <= 65, "{}", views.len());
+    // `cover` alone changes nothing.
+    let mut covering = layer((100.0, 100.0), Homography::IDENTITY);
+    covering.area.width = 300.0;
+    assert_eq!(View::of(&covering), View::WHOLE);
+}
+
+#[test]
+fn only_an_uncertain_frame_is_tiled() {
+    for (size, centres, bar, expected) in [
+        ((480, 270), &[(240.0, 135.0)][..], 0, 2),
+        ((960, 540), &[(240.0, 270.0), (720.0, 270.0)], 0, 1 + 3),
+        // Between the bars, three tiles fit side by side. One person is on a seam.
+        ((1440, 810), &[(240.0, 400.0), (960.0, 400.0)], 165, 1 + 5),
+    ] {
+        let frame = call(size, centres, bar);
+        let (cutout, verdict, inferences) = short_sighted(&frame, View::WHOLE);
+        assert_eq!(
+            (verdict, inferences),
+            (Verdict::Clear, expected),
+            "{size:?}"
+        );
+        let overlap = overlap(&cutout, &frame, [0, 0, size.0, size.1]);
+        assert!(overlap > 0.97, "{size:?}: {overlap}");
     }
 }

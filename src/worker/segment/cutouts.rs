@@ -2,11 +2,12 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use cluster::model::Digest;
 
 use crate::media::Frame;
-use crate::render::matte::{Estimate, Verdict, cut_out};
+use crate::render::matte::{Estimate, Verdict, View, cut_out};
 use crate::render::{Picture, RenderError, Stage};
 use crate::scene::{Content, Layer, Scene};
 
@@ -14,17 +15,20 @@ use crate::scene::{Content, Layer, Scene};
 pub(super) trait Infer<E>: FnMut(Vec<f32>) -> Result<Vec<f32>, E> {}
 impl<E, F: FnMut(Vec<f32>) -> Result<Vec<f32>, E>> Infer<E> for F {}
 
+/// A frame or still, and the part of it that is cut out.
+type Key = (Content, View);
+
 #[derive(Default)]
 pub(super) struct Cutouts {
     /// Of the current video frames and their predecessors.
-    estimates: BTreeMap<Content, Estimate>,
-    videos: BTreeMap<Content, Frame>,
-    /// By the ID of the uncut picture, whose size depends on its layer.
+    estimates: BTreeMap<Key, Estimate>,
+    videos: BTreeMap<Key, Frame>,
+    /// By the ID of their picture, whose size depends on its layer.
     stills: BTreeMap<u64, Frame>,
     /// The stills that the current output frame has used.
     used_stills: BTreeSet<u64>,
     /// Of each current frame and still.
-    verdicts: BTreeMap<Content, Verdict>,
+    verdicts: BTreeMap<Key, Verdict>,
 }
 
 impl Cutouts {
@@ -32,16 +36,18 @@ impl Cutouts {
     pub(super) fn begin_frame<'a>(&mut self, layers: impl Iterator<Item = &'a Layer>) {
         let (mut shown, mut read) = (BTreeSet::new(), BTreeSet::new());
         for layer in layers.filter(|layer| layer.removes_background) {
-            shown.extend(layer.earlier.iter().chain([&layer.content]));
-            read.extend(layer.reads());
+            let view = View::of(layer);
+            let contents = layer.earlier.iter().chain([&layer.content]);
+            shown.extend(contents.map(|content| (*content, view)));
+            read.extend(layer.reads().map(|content| (content, view)));
         }
-        self.estimates.retain(|content, _| read.contains(content));
-        self.videos.retain(|content, _| shown.contains(content));
-        self.verdicts.retain(|content, _| shown.contains(content));
+        self.estimates.retain(|key, _| read.contains(key));
+        self.videos.retain(|key, _| shown.contains(key));
+        self.verdicts.retain(|key, _| shown.contains(key));
         let used = std::mem::take(&mut self.used_stills);
         let has_stills = shown
             .iter()
-            .any(|content: &Content| matches!(content, Content::Still { .. }));
+            .any(|(content, _): &Key| matches!(content, Content::Still { .. }));
         self.stills.retain(|id, _| has_stills && used.contains(id));
     }
 
@@ -50,13 +56,16 @@ impl Cutouts {
     }
 
     /// `None`: the current frame does not draw its cutout.
-    pub(super) fn verdict(&self, content: Content) -> Option<Verdict> {
-        self.verdicts.get(&content).copied()
+    pub(super) fn verdict(&self, layer: &Layer) -> Option<Verdict> {
+        self.verdicts
+            .get(&(layer.content, View::of(layer)))
+            .copied()
     }
 
-    /// Whether the cutout of `content` needs earlier frames decoded.
-    pub(super) fn needs_history(&self, content: Content) -> bool {
-        history(content).any(|earlier| !self.estimates.contains_key(&earlier))
+    /// Whether the cutout of `layer` needs earlier frames decoded.
+    pub(super) fn needs_history(&self, layer: &Layer) -> bool {
+        let view = View::of(layer);
+        history(layer.content).any(|earlier| !self.estimates.contains_key(&(earlier, view)))
     }
 
     /// [`Stage::picture`] for a layer with `remove_background`.
@@ -68,11 +77,12 @@ impl Cutouts {
         decode: &mut impl FnMut(u64) -> Result<Frame, E>,
         infer: &mut impl Infer<E>,
     ) -> Result<Picture, E> {
+        let view = View::of(layer);
         let mut picture = stage.picture(scene, layer, |frame| match layer.content {
-            Content::Video { source, .. } => self.of_video(source, frame, decode, infer),
+            Content::Video { source, .. } => self.of_video(source, frame, view, decode, infer),
             _ => decode(frame),
         })?;
-        self.finish(layer.content, &mut picture, infer)?;
+        self.finish((layer.content, view), &mut picture, infer)?;
         Ok(picture)
     }
 
@@ -81,6 +91,7 @@ impl Cutouts {
         &mut self,
         source: Digest,
         index: u64,
+        view: View,
         decode: &mut impl FnMut(u64) -> Result<Frame, E>,
         infer: &mut impl Infer<E>,
     ) -> Result<Frame, E> {
@@ -88,51 +99,55 @@ impl Cutouts {
             source,
             frame: index,
         };
-        if let Some(cutout) = self.videos.get(&content) {
+        let key = (content, view);
+        if let Some(cutout) = self.videos.get(&key) {
             return Ok(cutout.clone());
         }
         for frame in index.saturating_sub(Layer::MATTE_HISTORY)..index {
-            if let Entry::Vacant(missing) = self.estimates.entry(Content::Video { source, frame }) {
-                missing.insert(Estimate::new(&decode(frame)?, &mut *infer)?);
+            if let Entry::Vacant(missing) = self
+                .estimates
+                .entry((Content::Video { source, frame }, view))
+            {
+                missing.insert(Estimate::new(&decode(frame)?, view, &mut *infer)?);
             }
         }
         let frame = decode(index)?;
-        let estimate = match self.estimates.remove(&content) {
+        let estimate = match self.estimates.remove(&key) {
             Some(estimate) => estimate,
-            None => Estimate::new(&frame, infer)?,
+            None => Estimate::new(&frame, view, infer)?,
         };
         let previous: Vec<_> = history(content)
-            .map(|earlier| &self.estimates[&earlier])
+            .map(|earlier| &self.estimates[&(earlier, view)])
             .collect();
         let cutout = cut_out(&frame, &estimate, &previous)?;
-        self.verdicts.insert(content, estimate.verdict());
-        self.estimates.insert(content, estimate);
-        self.videos.insert(content, cutout.clone());
+        self.verdicts.insert(key, estimate.verdict());
+        self.estimates.insert(key, estimate);
+        self.videos.insert(key, cutout.clone());
         Ok(cutout)
     }
 
-    /// Completes the picture of a layer that shows `content`: it cuts stills out, and gives every cutout an ID of its own.
+    /// Completes the picture of a layer: it cuts stills out, and gives every cutout an ID of its own.
     fn finish<E: From<RenderError>>(
         &mut self,
-        content: Content,
+        key @ (content, view): Key,
         picture: &mut Picture,
         infer: &mut impl Infer<E>,
     ) -> Result<(), E> {
+        picture.id = BuildHasherDefault::<DefaultHasher>::new().hash_one((picture.id, view));
         if matches!(content, Content::Still { .. }) {
-            if !self.stills.contains_key(&picture.id) || !self.verdicts.contains_key(&content) {
-                let estimate = Estimate::new(&picture.frame, &mut *infer)?;
+            if !self.stills.contains_key(&picture.id) || !self.verdicts.contains_key(&key) {
+                let estimate = Estimate::new(&picture.frame, view, &mut *infer)?;
                 self.stills
                     .insert(picture.id, cut_out(&picture.frame, &estimate, &[])?);
-                self.verdicts.insert(content, estimate.verdict());
+                self.verdicts.insert(key, estimate.verdict());
             }
             self.used_stills.insert(picture.id);
             picture.frame = self.stills[&picture.id].clone();
         }
-        picture.id = !picture.id;
         picture
             .earlier
             .iter_mut()
-            .try_for_each(|earlier| self.finish(content, earlier, infer))
+            .try_for_each(|earlier| self.finish(key, earlier, infer))
     }
 }
 

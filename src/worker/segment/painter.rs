@@ -289,7 +289,7 @@ impl<'a> Painter<'a> {
         }
         for (layer, element) in shown.all_layers() {
             if let Some(element) = element.filter(|_| layer.removes_background)
-                && let Some(verdict) = self.cutouts.verdict(layer.content)
+                && let Some(verdict) = self.cutouts.verdict(layer)
             {
                 self.verdicts.add(element, frame.0, verdict);
             }
@@ -404,7 +404,7 @@ impl<'a> Painter<'a> {
         } else {
             0
         };
-        let needs_history = layer.removes_background && self.cutouts.needs_history(layer.content);
+        let needs_history = layer.removes_background && self.cutouts.needs_history(layer);
         let reader = match self.decoded.get(&layer.content) {
             Some(other) if frames.is_empty() && !needs_history => *other,
             _ => element,
@@ -422,7 +422,9 @@ impl<'a> Painter<'a> {
             }
             let is_round_before = frame > now;
             let round = frames.iter().filter(|one| (**one > now) == is_round_before);
-            let oldest = round.min().map(|oldest| oldest.saturating_sub(history));
+            // A cutout reads its history again when its crop moves.
+            let oldest = round.min().or(layer.removes_background.then_some(&now));
+            let oldest = oldest.map(|oldest| oldest.saturating_sub(history));
             let Some((source, info)) = source else {
                 let message = "a layer has no source".to_owned();
                 return Err(Unseen::Media(MediaError::Engine(message)));

@@ -108,7 +108,13 @@ async fn a_bar_is_behind_the_person_in_any_segmentation_trim_and_backend() -> Re
             with(json!({"speed": 3, "loop": true, "duration": 3, "effects": [{"type": "echo"}]})),
             {"type": "scene", "scale": 50, "elements": [with(json!({"speed": 0.5, "in_point": 1, "out_point": 2.5}))]},
         ]));
-        for mut composition in [behind(&url), mixed] {
+        // Two views of the same frames, one of which moves.
+        let sliding = json!({"crop_left": [{"time": 0, "value": 0}, {"time": 3, "value": 0.4}]});
+        let cropped = canvas(json!([
+            with(json!({"keyframes": sliding, "width": "50%", "x": "25%"})),
+            with(json!({"crop_top": 0.2, "width": "50%", "x": "75%", "muted": true})),
+        ]));
+        for mut composition in [behind(&url), mixed, cropped] {
             let frames = digests(bench, &whole, &composition).await?;
             assert_eq!(
                 frames,

@@ -19,13 +19,7 @@ const CLIPS: [(&str, usize); 3] = [("book", 45), ("sister", 40), ("thanks", 25)]
 #[tokio::test]
 #[ignore = "make test-long"]
 async fn mattes_match_an_independent_model() -> Result<()> {
-    let directory = |name| {
-        std::env::var_os(name)
-            .filter(|path| !path.is_empty())
-            .map(PathBuf::from)
-    };
-    let (Some(people), Some(clips)) = (directory("PEOPLE"), directory("FACES")) else {
-        skip::report("PEOPLE and FACES name no directories");
+    let Some((people, clips)) = directories() else {
         return Ok(());
     };
     let turn = shared_turn().await?;
@@ -51,14 +45,7 @@ async fn mattes_match_an_independent_model() -> Result<()> {
             let reference = rgba(&people.join(format!("{name}.png")), "").await?;
             ensure!(own.len() == SIZE.0 * SIZE.1 && reference.len() == own.len());
             let is_person: Vec<bool> = reference.iter().map(|[grey, ..]| *grey > 127).collect();
-            let count = |rule: fn(bool, bool) -> bool| {
-                own.iter()
-                    .zip(&is_person)
-                    .filter(|(own, is_person)| rule(own[3] > 127, **is_person))
-                    .count() as f64
-            };
-            let iou = count(|a, b| a && b) / count(|a, b| a || b);
-            figures.push((name, iou, halo(&own, &is_person)));
+            figures.push((name, iou(&own, &reference), halo(&own, &is_person)));
         }
         let report = format!("clip, IoU and halo on the {backend}: {figures:.4?}\n");
         std::io::stderr().write_all(report.as_bytes())?;
@@ -69,6 +56,102 @@ async fn mattes_match_an_independent_model() -> Result<()> {
         );
     }
     Ok(())
+}
+
+#[tokio::test]
+#[ignore = "make test-long"]
+async fn webcams_in_a_recording_and_people_side_by_side_stay() -> Result<()> {
+    let Some((people, clips)) = directories() else {
+        return Ok(());
+    };
+    let turn = shared_turn().await?;
+    let (bench, origin) = (&turn.bench, turn.bench.origin().await?);
+    let server = node()
+        .with("SPEECH__DIRECTORY", &people.display())
+        .start()
+        .await?;
+    let mut inputs = String::new();
+    let mut references = Vec::new();
+    for (name, frame) in &CLIPS[..2] {
+        let still = format!("{name}.png");
+        let options = format!(
+            "-i {}/{name}.mkv -vf select=eq(n\\,{frame}) -frames:v 1",
+            clips.display()
+        );
+        ffmpeg(bench, &options, &still).await?;
+        inputs += &format!("-i {} ", bench.file(&still).display());
+        references.push(rgba(&people.join(&still), "").await?);
+    }
+    let screen = "testsrc2=2560x1440[screen];[screen][0]overlay=1880:920";
+    let crop = json!({"crop_left": 1880.0 / 2560.0, "crop_right": 40.0 / 2560.0, "crop_top": 920.0 / 1440.0, "crop_bottom": 40.0 / 1440.0});
+    // The recording, its element's fields, the output's size, and the corner of each clip in the output.
+    for (name, graph, mut element, size, corners) in [
+        ("screen", screen, crop, SIZE, &[(0, 0)][..]),
+        (
+            "pair",
+            "hstack",
+            json!({}),
+            (1280, 480),
+            &[(0, 0), (640, 0)],
+        ),
+        (
+            "call",
+            "hstack,pad=1280:720:0:120",
+            json!({}),
+            (1280, 720),
+            &[(0, 120), (640, 120)],
+        ),
+    ] {
+        let file = format!("{name}.mp4");
+        let options =
+            format!("{inputs}-filter_complex {graph} -frames:v 1 -pix_fmt yuv420p -crf 12");
+        ffmpeg(bench, &options, &file).await?;
+        element["type"] = "video".into();
+        element["source_url"] = origin.url(&file).into();
+        element["remove_background"] = true.into();
+        let composition = json!({"width": size.0, "height": size.1, "output_format": "png",
+            "background_color": "transparent", "encoding": {"at": 0}, "elements": [element]});
+        let own = rgba(
+            &bench.rendered(&server.api()?, &composition).await?.file,
+            "-f png_pipe",
+        )
+        .await?;
+        for ((left, top), reference) in corners.iter().zip(&references) {
+            let rows = own.chunks(size.0).skip(*top).take(SIZE.1);
+            let part: Vec<_> = rows
+                .flat_map(|row| &row[*left..][..SIZE.0])
+                .copied()
+                .collect();
+            let iou = iou(&part, reference);
+            ensure!(iou >= 0.97, "{name}, at {left}: {iou}");
+        }
+    }
+    Ok(())
+}
+
+/// Those of the model and of the clips. `None` skips the test.
+fn directories() -> Option<(PathBuf, PathBuf)> {
+    let directory = |name| {
+        std::env::var_os(name)
+            .filter(|path| !path.is_empty())
+            .map(PathBuf::from)
+    };
+    let both = directory("PEOPLE").zip(directory("FACES"));
+    if both.is_none() {
+        skip::report("PEOPLE and FACES name no directories");
+    }
+    both
+}
+
+/// The intersection over union of a cutout and a grey matte.
+fn iou(cutout: &[[u8; 4]], matte: &[[u8; 4]]) -> f64 {
+    let count = |rule: fn(bool, bool) -> bool| {
+        let pairs = cutout.iter().zip(matte);
+        pairs
+            .filter(|(own, grey)| rule(own[3] > 127, grey[0] > 127))
+            .count() as f64
+    };
+    count(|a, b| a && b) / count(|a, b| a || b)
 }
 
 /// The mean level over black of the three pixels outside the outline.

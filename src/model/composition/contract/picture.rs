@@ -66,8 +66,8 @@ object! {
         follows_face ["focus"]: bool, implied = IsFace;
         /// Magnification inside the box in percent, 100 to 1000. It centres `focus` as far as the edges allow.
         zoom: f64, or "100" = ZOOM;
-        /// Keeps only the people near the camera, and makes the rest of a video or image transparent. It applies before crops
-        /// and colour adjustments. Needs the model `people`.
+        /// Keeps only the people near the camera, and makes the rest of a video or image transparent. It applies after crops,
+        /// and before colour adjustments. Needs the model `people`.
         remove_background: bool, or "false" = Bool;
     } derived {
         /// Hosted dialect: colour adjustments apply after the effects.

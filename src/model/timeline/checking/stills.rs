@@ -43,12 +43,20 @@ impl Timeline {
                     (width, height) = whole.unwrap_or(canvas);
                 }
                 let bytes = u64::from(width) * u64::from(height) * PIXEL;
-                Some((
-                    span,
-                    element.index,
-                    (source, element.removes_background()),
-                    bytes,
-                ))
+                let cutout = element
+                    .look()
+                    .filter(|look| look.remove_background)
+                    .map(|look| {
+                        let view = [
+                            look.crop_left,
+                            look.crop_top,
+                            look.crop_right,
+                            look.crop_bottom,
+                            look.zoom,
+                        ];
+                        view.map(f64::to_bits)
+                    });
+                Some((span, element.index, (source, cutout), bytes))
             })
             .collect();
         // What is shown grows only where an image begins.
@@ -59,17 +67,17 @@ impl Timeline {
         let under = self.background.and_then(|index| {
             let video = self.sources.get(index)?.info.video.as_ref()?;
             let pixels = u64::from(video.coded_width) * u64::from(video.coded_height);
-            Some(((index, false), pixels * PIXEL))
+            Some(((index, None), pixels * PIXEL))
         });
         begins.into_iter().find_map(|at| {
             let shown = images
                 .iter()
                 .filter(|((start, end), ..)| *start <= at && at < *end);
-            // By source, and whether it is the copy without its background.
-            let mut sources: BTreeMap<(usize, bool), u64> = under.into_iter().collect();
+            // By source, and for a copy without its background, by its crop and zoom.
+            let mut sources: BTreeMap<_, u64> = under.into_iter().collect();
             let mut elements = Vec::new();
             for &(_, element, source, bytes) in shown {
-                sources.extend([(source, bytes), ((source.0, false), bytes)]);
+                sources.extend([(source, bytes), ((source.0, None), bytes)]);
                 elements.push(element);
             }
             let bytes = sources.values().sum();
