@@ -293,7 +293,7 @@ pub struct GpuTraffic {
 }
 
 /// Why nothing was drawn.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum RenderError {
     /// No adapter of the wanted kind is there.
     #[error("no GPU adapter: {0}")]

@@ -208,8 +208,14 @@ impl Stage {
         layer: &Layer,
         source: Digest,
     ) -> Result<Picture, RenderError> {
+        let file = self.file(source)?.to_owned();
         let (form, window) = if self.vectors.contains(&source) {
-            vector::raster(scene, layer, self.max_pixels)
+            let (mut form, window) = vector::raster(scene, layer, self.max_pixels);
+            if self.stills.needs_viewport(source, &file, &self.text)? {
+                let (area, part) = (layer.area, layer.part);
+                form = form.in_viewport([area.width / part.width, area.height / part.height]);
+            }
+            (form, window)
         } else {
             let size = self.sizes.get(&source);
             (
@@ -217,7 +223,6 @@ impl Stage {
                 None,
             )
         };
-        let file = self.file(source)?.to_owned();
         let still = self
             .stills
             .get_for_crop((source, form), layer.part, &file, &self.text)?;
@@ -225,7 +230,16 @@ impl Stage {
             self.damaged.insert(source);
         }
         let frame = still.frame;
-        let id = id(&(Content::Still { source }, frame.width, frame.height));
+        let viewport = match form {
+            Form::VectorWindow { viewport, .. } => viewport,
+            _ => None,
+        };
+        let id = id(&(
+            Content::Still { source },
+            frame.width,
+            frame.height,
+            viewport,
+        ));
         let picture = Picture::new(id, frame, layer.area);
         Ok(match &window {
             Some(window) => picture.with_window(window),

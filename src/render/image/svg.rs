@@ -5,6 +5,7 @@ mod cost;
 mod css;
 #[cfg(test)]
 mod exports;
+mod fixed_strokes;
 mod inline;
 mod languages;
 mod normalize;
@@ -30,6 +31,7 @@ use super::super::RenderError;
 use crate::pixels::rgba_frame;
 use crate::text::TextEngine;
 use context::Context;
+use fixed_strokes::FixedStrokes;
 use framelane_media::Frame;
 use framelane_model::charset::TextFile;
 use framelane_model::composition::{HanForms, WarningCode};
@@ -55,6 +57,8 @@ pub(crate) struct Svg {
     tree: Tree,
     /// Its own width and height.
     size: (f32, f32),
+    /// What `tree` is built from if it has non-scaling strokes, and the viewport that it was built for.
+    fixed_strokes: Option<(FixedStrokes, (f64, f64))>,
     /// What is left out or replaced.
     pub(super) notices: Vec<Notice>,
 }
@@ -86,13 +90,29 @@ impl Svg {
             return Err(RenderError::Limit(message));
         }
         let context = Context::new(text, max_pixels, han_forms);
-        let (tree, size) = parse(&bytes, &context, 0)?;
+        let svg = parse(&bytes, &context, 0)?;
         text.check()?;
         Ok(Self {
-            tree,
-            size,
             notices: context.into_notices(),
+            ..svg
         })
+    }
+
+    /// Whether it has non-scaling strokes.
+    pub(crate) fn depends_on_viewport(&self) -> bool {
+        self.fixed_strokes.is_some()
+    }
+
+    /// Sets its width and height in the pixels that non-scaling strokes are measured in. They start as its own.
+    pub(crate) fn set_viewport(&mut self, viewport: (f64, f64)) -> Result<(), RenderError> {
+        if let Some((strokes, current)) = &mut self.fixed_strokes
+            && *current != viewport
+        {
+            let (width, height) = (f64::from(self.size.0), f64::from(self.size.1));
+            self.tree = strokes.tree((viewport.0 / width, viewport.1 / height))?;
+            *current = viewport;
+        }
+        Ok(())
     }
 
     /// Its own width and height in whole pixels.
@@ -166,12 +186,8 @@ fn decode(bytes: &[u8], context: &Context<'_>) -> Result<String, RenderError> {
     Ok(decoded.text)
 }
 
-/// The tree and size of an SVG that is embedded in `level` others.
-fn parse(
-    bytes: &[u8],
-    context: &Context<'_>,
-    level: u32,
-) -> Result<(Tree, (f32, f32)), RenderError> {
+/// An SVG that is embedded in `level` others. Its notices go to `context`.
+fn parse(bytes: &[u8], context: &Context<'_>, level: u32) -> Result<Svg, RenderError> {
     let languages;
     let text = {
         let text = decode(bytes, context)?;
@@ -205,8 +221,9 @@ fn parse(
         image_href: ImageHrefResolver {
             resolve_data: Box::new(|_, data, _, _| {
                 match embedded_image(data, context, level + 1) {
-                    Ok(image) => return Some(image),
-                    Err(RenderError::Limit(why)) => drop(failure.set(why)),
+                    Ok(Some(image)) => return Some(image),
+                    Ok(None) => drop(failure.set(fixed_strokes::unsupported("in an embedded SVG"))),
+                    Err(limit @ RenderError::Limit(_)) => drop(failure.set(limit)),
                     Err(_) => context.ignored(
                         "the SVG embeds a damaged or unsupported image, which is left out; embed a PNG or JPEG",
                     ),
@@ -226,26 +243,48 @@ fn parse(
         max_depth: DEEPEST,
         ..Options::default()
     };
-    let document = Document::parse(&text).map_err(invalid)?;
-    let tree =
-        Tree::from_xmltree(&document, &options, &resolvers).map_err(|error| match error {
-            Error::ElementsLimitReached
-            | Error::ParsingFailed(roxmltree::Error::NodesLimitReached) => too_many_elements(),
-            other => invalid(other),
-        })?;
-    if let Some(why) = failure.get() {
-        return Err(RenderError::Limit(why.clone()));
+    let convert = |text: &str| {
+        let document = Document::parse(text).map_err(invalid)?;
+        let tree =
+            Tree::from_xmltree(&document, &options, &resolvers).map_err(|error| match error {
+                Error::ElementsLimitReached
+                | Error::ParsingFailed(roxmltree::Error::NodesLimitReached) => too_many_elements(),
+                other => invalid(other),
+            })?;
+        if let Some(error) = failure.get() {
+            return Err(error.clone());
+        }
+        Ok(Svg {
+            size: own_size(document.root_element(), tree.size()),
+            tree,
+            fixed_strokes: None,
+            notices: Vec::new(),
+        })
+    };
+    let svg = convert(&text)?;
+    if !text.contains(fixed_strokes::MARK) {
+        return Ok(svg);
     }
-    let size = own_size(document.root_element(), tree.size());
-    Ok((tree, size))
+    let (strokes, size) = (FixedStrokes::of(&svg.tree)?, svg.size);
+    drop(svg);
+    let Some(strokes) = strokes else {
+        return convert(&text.replace(fixed_strokes::MARK, ""));
+    };
+    Ok(Svg {
+        tree: strokes.tree((1.0, 1.0))?,
+        size,
+        fixed_strokes: Some((strokes, (size.0.into(), size.1.into()))),
+        notices: Vec::new(),
+    })
 }
 
-/// The image of a data URL, by its content: exporters write media types such as `img/png`.
+/// The image of a data URL, by its content: exporters write media types such as `img/png`. `None`: it is an SVG with
+/// non-scaling strokes.
 fn embedded_image(
     data: Arc<Vec<u8>>,
     context: &Context<'_>,
     level: u32,
-) -> Result<ImageKind, RenderError> {
+) -> Result<Option<ImageKind>, RenderError> {
     let exceeds = |limit| {
         Err(RenderError::Limit(format!(
             "the SVG embeds an image beyond the limit of {limit}; export it as PNG"
@@ -257,12 +296,15 @@ fn embedded_image(
         Ok(ImageFormat::Gif) => ImageKind::GIF,
         Ok(ImageFormat::WebP) => ImageKind::WEBP,
         _ if level > MAX_EMBEDDING => return exceeds(format!("{MAX_EMBEDDING} levels")),
-        _ => return Ok(ImageKind::SVG(parse(&data, context, level)?.0)),
+        _ => {
+            let svg = parse(&data, context, level)?;
+            return Ok((!svg.depends_on_viewport()).then_some(ImageKind::SVG(svg.tree)));
+        }
     };
     if pixels_of(&data).ok_or_else(|| invalid("damaged image"))? > context.max_pixels {
         return exceeds(format!("{} pixels", context.max_pixels));
     }
-    Ok(kind(data))
+    Ok(Some(kind(data)))
 }
 
 /// Pixels of an embedded picture; `None` where its header does not say.

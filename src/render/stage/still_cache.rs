@@ -21,7 +21,25 @@ pub(super) enum Form {
     VectorWindow {
         size: (u32, u32),
         edges: [[u64; 2]; 2],
+        /// The bits of the whole SVG's width and height in its box, if its strokes depend on them.
+        viewport: Option<[u64; 2]>,
     },
+}
+
+impl Form {
+    /// The same raster of an SVG whose strokes depend on its viewport.
+    pub(super) fn in_viewport(self, viewport: [f64; 2]) -> Self {
+        let (size, edges) = match self {
+            Self::Vector(size) => (size, [[0.0, 1.0].map(f64::to_bits); 2]),
+            Self::VectorWindow { size, edges, .. } => (size, edges),
+            Self::Decoded | Self::Raster(_) => return self,
+        };
+        Self::VectorWindow {
+            size,
+            edges,
+            viewport: Some(viewport.map(f64::to_bits)),
+        }
+    }
 }
 
 #[derive(Debug, Clone)]

@@ -1,8 +1,8 @@
 //! The stills of one run, each at the size that its layer needs.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use framelane_model::composition::HanForms;
 use framelane_model::scene::Rect;
@@ -28,6 +28,8 @@ pub(super) struct Stills {
     sharp_crops: HashSet<(Key, [u64; 4])>,
     /// The SVG of the latest window. A moving window needs it in every frame.
     parsed: Mutex<Option<(Digest, Svg)>>,
+    /// [`Svg::depends_on_viewport`] of the SVGs that were read.
+    need_viewport: HashMap<Digest, bool>,
 }
 
 impl Stills {
@@ -39,6 +41,7 @@ impl Stills {
             han_forms: None,
             sharp_crops: HashSet::new(),
             parsed: Mutex::default(),
+            need_viewport: HashMap::new(),
         }
     }
 
@@ -111,6 +114,35 @@ impl Stills {
         self.get((key.0, Form::Raster(Level::FULL)), file, text)
     }
 
+    /// Whether the raster of an SVG depends on its viewport.
+    pub(super) fn needs_viewport(
+        &mut self,
+        source: Digest,
+        file: &Path,
+        text: &TextEngine,
+    ) -> Result<bool, RenderError> {
+        if let Some(known) = self.need_viewport.get(&source) {
+            return Ok(*known);
+        }
+        let svg = self.take_svg(source, file, text)?;
+        let is_needed = svg.depends_on_viewport();
+        self.need_viewport.insert(source, is_needed);
+        *self.parsed() = Some((source, svg));
+        Ok(is_needed)
+    }
+
+    fn parsed(&self) -> MutexGuard<'_, Option<(Digest, Svg)>> {
+        self.parsed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn take_svg(&self, source: Digest, file: &Path, text: &TextEngine) -> Result<Svg, RenderError> {
+        let parsed = self.parsed().take().filter(|(own, _)| *own == source);
+        parsed.map_or_else(
+            || Svg::open_in(file, self.max_pixels, text, self.han_forms),
+            |(_, svg)| Ok(svg),
+        )
+    }
+
     fn compute(
         &self,
         (source, form): Key,
@@ -124,17 +156,23 @@ impl Stills {
         };
         Ok(match (form, decoded) {
             (Form::Vector(size), _) => Value::Still(Still {
-                frame: Svg::open_in(file, max_pixels, text, self.han_forms)?.draw(size)?,
+                frame: self.take_svg(source, file, text)?.draw(size)?,
                 is_damaged: false,
             }),
-            (Form::VectorWindow { size, edges }, _) => {
-                let mut parsed = self.parsed.lock().unwrap_or_else(PoisonError::into_inner);
-                let svg = match parsed.take().filter(|(own, _)| *own == source) {
-                    Some((_, svg)) => svg,
-                    None => Svg::open_in(file, max_pixels, text, self.han_forms)?,
-                };
+            (
+                Form::VectorWindow {
+                    size,
+                    edges,
+                    viewport,
+                },
+                _,
+            ) => {
+                let mut svg = self.take_svg(source, file, text)?;
+                if let Some(viewport) = viewport {
+                    svg.set_viewport(viewport.map(f64::from_bits).into())?;
+                }
                 let frame = svg.draw_part(size, edges.map(|axis| axis.map(f64::from_bits)))?;
-                *parsed = Some((source, svg));
+                *self.parsed() = Some((source, svg));
                 Value::Still(Still {
                     frame,
                     is_damaged: false,

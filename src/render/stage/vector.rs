@@ -40,6 +40,7 @@ pub(super) fn raster(scene: &Scene, layer: &Layer, max_pixels: u64) -> (Form, Op
     let form = Form::VectorWindow {
         size: (window.columns.pixels, window.rows.pixels),
         edges: [window.columns, window.rows].map(|axis| axis.edges.map(f64::to_bits)),
+        viewport: None,
     };
     (form, Some(window))
 }

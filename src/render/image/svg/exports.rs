@@ -258,3 +258,62 @@ fn limits_are_named_with_their_values() {
         );
     }
 }
+
+#[test]
+fn a_non_scaling_stroke_that_cannot_be_drawn_is_an_error() {
+    let line = "<path d='M0 10H40' stroke='red' vector-effect='non-scaling-stroke'/>";
+    for (inside, place) in [
+        (
+            format!("<marker id='m'><R/></marker><g style='marker-end:url(#m)'>{line}</g>"),
+            "markers",
+        ),
+        (
+            format!("<mask id='m'>{line}</mask><R mask='url(#m)'/>"),
+            "mask",
+        ),
+        (
+            format!("<pattern id='p' width='1' height='1'>{line}</pattern><R fill='url(#p)'/>"),
+            "pattern",
+        ),
+        (embedded("image/svg+xml", svg(line)), "embedded SVG"),
+        (
+            format!(
+                "<radialGradient id='g' fr='.2'><stop/><stop offset='1'/></radialGradient><R fill='url(#g)'/>{line}"
+            ),
+            "`fr`",
+        ),
+        (
+            format!(
+                "<defs><R id='r' transform='scale(.5)'/></defs><clipPath id='c'><use href='#r' x='5'/></clipPath>\
+                 <g clip-path='url(#c)'>{line}</g>"
+            ),
+            "clip path",
+        ),
+    ] {
+        let message = render(svg(&inside)).unwrap_err().to_string();
+        assert!(
+            message.contains("non-scaling-stroke") && message.contains(place),
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn a_non_scaling_stroke_equals_its_scaled_twin_among_other_content() {
+    let others = format!(
+        "{}<filter id='f'><feGaussianBlur stdDeviation='1'/></filter><circle cx='5' cy='5' r='3' filter='url(#f)'/>\
+         <circle cx='34' cy='5' r='3' shape-rendering='crispEdges' stroke='blue' transform='scale(1 2)'/>",
+        embedded("image/png", png(40))
+    );
+    let drawn = |stroke: &str| {
+        let text = format!(
+            "<text x='2' y='4' font-size='4' transform='scale(4)' fill='none' stroke='white' {stroke}>HO</text>"
+        );
+        render(svg(&format!("{others}{text}"))).unwrap().0
+    };
+    let fixed = drawn("stroke-width='2' vector-effect='non-scaling-stroke'");
+    let twin = drawn("stroke-width='.5'");
+    let worst = fixed.iter().zip(&twin).map(|(a, b)| a.abs_diff(*b)).max();
+    // One of the four rows of samples in a pixel.
+    assert!(worst <= Some(64), "{worst:?}");
+}

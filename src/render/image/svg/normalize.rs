@@ -1,5 +1,5 @@
 //! Rewrites an SVG into the subset that `usvg` reads: style sheets inlined, `var()` substituted, colours in
-//! hexadecimal. Warns of what is left out.
+//! hexadecimal, non-scaling strokes marked. Warns of what is left out.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -9,7 +9,7 @@ use simplecss::DeclarationTokenizer;
 use super::context::Context;
 use super::css::{self, Declaration, StyleSheet};
 use super::languages::Languages;
-use super::{DEEPEST, too_many_elements, transform};
+use super::{DEEPEST, fixed_strokes, too_many_elements, transform};
 use crate::RenderError;
 
 const SVG: &str = "http://www.w3.org/2000/svg";
@@ -29,6 +29,11 @@ const PAINT_KEYWORDS: [&str; 5] = [
     "context-fill",
     "context-stroke",
 ];
+/// The elements that `vector-effect` applies to. It is not inherited.
+const STROKED: [&str; 8] = [
+    "path", "line", "polyline", "polygon", "rect", "circle", "ellipse", "text",
+];
+const MARKERS: [&str; 4] = ["marker", "marker-start", "marker-mid", "marker-end"];
 /// A longer chain of `var()` references is taken for a cycle.
 const MAX_VAR_DEPTH: usize = 16;
 
@@ -38,6 +43,7 @@ pub(super) fn normalize(
     context: &Context<'_>,
 ) -> Result<String, RenderError> {
     let mut styles = Vec::new();
+    let mut has_scaled_marker = false;
     for node in document.descendants() {
         if node.has_tag_name("style")
             && matches!(node.attribute("type"), None | Some("text/css" | ""))
@@ -47,6 +53,8 @@ pub(super) fn normalize(
             styles.push(css::preprocess(&text));
         } else if node.pi().is_some_and(|pi| pi.target == "xml-stylesheet") {
             context.external();
+        } else if node.has_tag_name("marker") {
+            has_scaled_marker |= node.attribute("markerUnits") != Some("userSpaceOnUse");
         }
     }
     let mut sheet = StyleSheet::default();
@@ -58,9 +66,10 @@ pub(super) fn normalize(
         languages,
         context,
         scopes: Vec::new(),
+        has_scaled_marker,
         out: String::new(),
     };
-    writer.element(document.root_element())?;
+    writer.element(document.root_element(), Markers::None)?;
     Ok(writer.out)
 }
 
@@ -70,11 +79,20 @@ struct Writer<'a> {
     context: &'a Context<'a>,
     /// The custom properties of each open element.
     scopes: Vec<HashMap<String, String>>,
+    /// Whether a marker takes its size from the stroke.
+    has_scaled_marker: bool,
     out: String,
 }
 
+/// Whether an element sets or inherits a marker.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Markers {
+    None,
+    Some,
+}
+
 impl<'a> Writer<'a> {
-    fn element(&mut self, node: Node<'a, '_>) -> Result<(), RenderError> {
+    fn element(&mut self, node: Node<'a, '_>, mut markers: Markers) -> Result<(), RenderError> {
         if !self.is_drawn(node) {
             return Ok(());
         }
@@ -97,8 +115,25 @@ impl<'a> Writer<'a> {
             self.context.unsupported_css(&format!("use {{ {name} }}"));
         }
         self.scopes.push(custom);
+        let mut attributes = self.attributes(node, &style)?;
+        let is_marker = |name| property(&attributes, name).is_some_and(|value| value != "none");
+        if self.has_scaled_marker && MARKERS.into_iter().any(is_marker) {
+            markers = Markers::Some;
+        }
+        match property(&attributes, "vector-effect") {
+            Some("non-scaling-stroke") if STROKED.contains(&tag) => {
+                if markers == Markers::Some {
+                    return Err(fixed_strokes::unsupported("on a path with markers"));
+                }
+                *attributes.entry("style").or_default() += fixed_strokes::MARK;
+            }
+            None | Some("none" | "non-scaling-stroke") => {}
+            Some(other) => self
+                .context
+                .unsupported_css(&format!("vector-effect: {other}")),
+        }
         self.out.extend(["<", tag]);
-        for (name, value) in self.attributes(node, &style)? {
+        for (name, value) in attributes {
             self.out.extend([" ", name, "=\""]);
             escape(&mut self.out, &value);
             self.out.push('"');
@@ -106,7 +141,7 @@ impl<'a> Writer<'a> {
         self.out.push('>');
         for child in node.children() {
             if child.is_element() {
-                self.element(child)?;
+                self.element(child, markers)?;
             } else if child.is_text() {
                 escape(&mut self.out, child.text().unwrap_or_default());
             }
@@ -201,7 +236,7 @@ impl<'a> Writer<'a> {
         let value = self.substitute(given, 0)?.and_then(|value| match name {
             "font" => Some(without_line_height(value)),
             _ if COLOR_PROPERTIES.contains(&name) => paint(value.trim()),
-            _ => Some(value),
+            _ => Some(fixed_strokes::unmarked_hint(name, &value).map_or(value, str::to_owned)),
         });
         if value.is_none() && !given.is_empty() {
             self.context.unsupported_css(&format!("{name}: {given}"));
@@ -236,6 +271,18 @@ impl<'a> Writer<'a> {
     }
 }
 
+/// A property among the attributes that are written for an element.
+fn property<'a>(attributes: &'a BTreeMap<&str, String>, name: &str) -> Option<&'a str> {
+    let declarations = attributes
+        .get("style")
+        .into_iter()
+        .flat_map(|style| style.rsplit(';'));
+    let mut values = declarations.filter_map(|one| one.strip_prefix(name)?.strip_prefix(':'));
+    values
+        .next()
+        .or_else(|| attributes.get(name).map(|value| value.trim()))
+}
+
 fn paint(value: &str) -> Option<String> {
     let value = match value.strip_prefix("light-dark(") {
         Some(pair) => css::split(pair, b',').0.trim(),
@@ -264,7 +311,7 @@ fn without_line_height(font: String) -> String {
     }
 }
 
-fn escape(out: &mut String, text: &str) {
+pub(super) fn escape(out: &mut String, text: &str) {
     for character in text.chars() {
         match character {
             '&' => *out += "&amp;",
