@@ -72,7 +72,10 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
     }
     if !layer.passes.is_empty() {
         // As large as it is seen, and no larger: a look does not depend on the source's resolution.
-        let shown = drawn_region(layer, &bench.area)?;
+        let mut shown = drawn_region(layer, &bench.area)?;
+        if let Some(close_up) = layer.close_up {
+            shown = shown.intersection(layer.camera.source_of(close_up, layer.size))?;
+        }
         let size = match layer.content {
             Content::Text { .. } | Content::Shape => bench.texels,
             Content::Video { .. } | Content::Still { .. } | Content::Scene { .. } => {
@@ -256,6 +259,11 @@ fn decorated(layer: &Layer, decoration: &Decoration, area: &Rect) -> (Rect, (u32
         // The blur has room to every side, also where the shadow does not lie.
         (left, top) = (left - reach + x.min(0.0), top - reach + y.min(0.0));
         (right, bottom) = (right + reach + x.max(0.0), bottom + reach + y.max(0.0));
+    }
+    if let Some(close_up) = layer.close_up {
+        (left, top) = (left.max(close_up.x), top.max(close_up.y));
+        right = right.min(close_up.x + close_up.width);
+        bottom = bottom.min(close_up.y + close_up.height);
     }
     aligned(layer, [left, top, right, bottom])
 }

@@ -23,6 +23,7 @@ mod streaks;
 mod text;
 mod text_motions;
 mod ticker;
+mod vectors;
 mod wrapping;
 
 use serde_json::{Value, json};

@@ -218,7 +218,7 @@ pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scen
             let frame = footage("footage.mp4");
             Pixels::of(&reference::rgba_from_i420(&frame, YuvColor::OUTPUT)).save(&file);
             probe_image(&file, 1 << 24, &engine).unwrap()
-        } else if name.ends_with(".png") {
+        } else if name.ends_with(".png") || name.ends_with(".svg") {
             std::fs::write(&file, still(&name)).unwrap();
             probe_image(&file, 1 << 24, &engine).unwrap()
         } else {
@@ -311,6 +311,9 @@ fn table(name: &str) -> Vec<u8> {
 
 /// Pictures that are easy to reason about.
 fn still(name: &str) -> Vec<u8> {
+    if name.ends_with(".svg") {
+        return std::fs::read(format!("{ROOT}/tests/graphics/drawings/{name}")).unwrap();
+    }
     let (width, height) = match name {
         "ramp.png" => (64, 36),
         "quad.png" | "white.png" => (40, 40),

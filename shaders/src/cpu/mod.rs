@@ -93,6 +93,19 @@ impl Pass {
         }
     }
 
+    /// Whether a pixel's result depends on its colour alone, and not on its position or neighbours.
+    #[must_use]
+    pub fn maps_colors(&self) -> bool {
+        let is_placed = |step: &grade::Step| {
+            matches!(step, grade::Step::Vignette { .. } | grade::Step::Noise(..))
+        };
+        match self {
+            Self::Grade(steps) => !steps.iter().any(is_placed),
+            Self::Key(_) | Self::Table { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Whether opaque input gives opaque output.
     #[must_use]
     pub fn preserves_opacity(&self) -> bool {

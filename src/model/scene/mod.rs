@@ -189,6 +189,9 @@ pub struct Layer {
     pub removes_background: bool,
     /// It is an SVG whose size changes from frame to frame.
     pub is_resizing: bool,
+    /// The part of the box that is drawn, if an SVG or a nested scene is magnified beyond its usual raster. It covers what
+    /// the canvas shows.
+    pub close_up: Option<Rect>,
 }
 
 /// What a camera sees of a picture in a box.
@@ -221,6 +224,15 @@ impl Camera {
             width: area.width * self.zoom,
             height: area.height * self.zoom,
         }
+    }
+
+    /// The area that it sees at `seen`.
+    pub fn source_of(&self, seen: Rect, size: (f64, f64)) -> Rect {
+        let inverse = Self {
+            zoom: 1.0 / self.zoom,
+            pan: (-self.pan.0 * self.zoom, -self.pan.1 * self.zoom),
+        };
+        inverse.sees(seen, size)
     }
 }
 
@@ -386,6 +398,7 @@ impl Layer {
             backdrop: None,
             removes_background: false,
             is_resizing: false,
+            close_up: None,
         }
     }
 }
@@ -522,4 +535,17 @@ impl Rect {
         width: 1.0,
         height: 1.0,
     };
+
+    /// What it shares with `other`, unless that is empty.
+    pub fn intersection(self, other: Self) -> Option<Self> {
+        let (x, y) = (self.x.max(other.x), self.y.max(other.y));
+        let width = (self.x + self.width).min(other.x + other.width) - x;
+        let height = (self.y + self.height).min(other.y + other.height) - y;
+        (width > 0.0 && height > 0.0).then_some(Self {
+            x,
+            y,
+            width,
+            height,
+        })
+    }
 }

@@ -6,6 +6,8 @@ use super::{LONGEST_SIDE, Layer};
 const MAX_WHOLE_PIXELS: f64 = 7680.0 * 4320.0;
 /// The same while it is resized, in canvases. Beyond that, rasterising the visible part of each frame costs less.
 const MAX_RESIZING_CANVASES: f64 = 4.0;
+/// The same in a close-up. Many may overlap there, and its canvas may be larger than the output.
+const MAX_CLOSE_UP_CANVASES: f64 = 2.25;
 
 impl Layer {
     /// The size of the raster of the layer's whole SVG, on a canvas of so many pixels. `None`: that would be too large, so
@@ -16,11 +18,18 @@ impl Layer {
         reason = "within limits, and no less than one"
     )]
     pub fn whole_vector_size(&self, canvas_pixels: u64) -> Option<(u32, u32)> {
+        // The camera follows the passes, so `detail` includes its zoom if there are any.
+        let zoom = if self.passes.is_empty() {
+            self.camera.zoom.max(1.0)
+        } else {
+            1.0
+        };
+        let is_resizing = self.is_resizing || zoom > 1.0;
         let side = |length: f64, part: f64| {
-            let exact = (length / part.max(1e-6) * self.detail).max(1.0);
+            let exact = (length / part.max(1e-6) * self.detail * zoom).max(1.0);
             // Steps of √2, so that many frames share a raster.
             let stepped = || libm::exp2((2.0 * libm::log2(exact)).ceil() / 2.0).ceil();
-            if self.is_resizing {
+            if is_resizing {
                 stepped()
             } else {
                 exact.round()
@@ -28,11 +37,14 @@ impl Layer {
         };
         let width = side(self.area.width, self.part.width);
         let height = side(self.area.height, self.part.height);
-        let most = if self.is_resizing {
-            MAX_WHOLE_PIXELS.min(MAX_RESIZING_CANVASES * canvas_pixels as f64)
+        let canvases = if self.close_up.is_some() {
+            MAX_CLOSE_UP_CANVASES
+        } else if is_resizing {
+            MAX_RESIZING_CANVASES
         } else {
-            MAX_WHOLE_PIXELS
+            f64::INFINITY
         };
+        let most = MAX_WHOLE_PIXELS.min(canvases * canvas_pixels as f64);
         (width.max(height) <= LONGEST_SIDE && width * height <= most)
             .then_some((width as u32, height as u32))
     }

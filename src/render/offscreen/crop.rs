@@ -4,7 +4,6 @@
 use framelane_model::scene::Homography;
 use shaders::filter::{Filter, Kind};
 use shaders::programs::blur::deviation_of_boxes;
-use shaders::programs::grade::Step;
 use shaders::raster::Pass;
 
 use super::Offscreen;
@@ -40,14 +39,10 @@ impl Footprint {
     /// `None`: the pass depends on the size of its raster, or may read anywhere.
     fn of(pass: &Pass) -> Option<Self> {
         match pass {
-            Pass::Grade(steps) => {
-                let is_placed =
-                    |step: &Step| matches!(step, Step::Vignette { .. } | Step::Noise(..));
-                (!steps.iter().any(is_placed)).then_some(Self::POINT)
+            Pass::Grade(_) | Pass::Key(_) | Pass::Table { .. } => {
+                pass.maps_colors().then_some(Self::POINT)
             }
-            Pass::Key(_) | Pass::Table { .. } | Pass::Border(_) | Pass::Mask(_) => {
-                Some(Self::POINT)
-            }
+            Pass::Border(_) | Pass::Mask(_) => Some(Self::POINT),
             Pass::Blur { sigma } | Pass::Sharpen { sigma, .. } => Some(Self::of_blur(*sigma)),
             Pass::Box { radius } => Some(Self::of_blur(deviation_of_boxes(*radius))),
             Pass::Shadow(shadow) => {

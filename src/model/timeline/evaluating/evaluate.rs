@@ -237,6 +237,7 @@ impl Timeline {
             backdrop: None,
             removes_background: element.removes_background(),
             is_resizing: is_vector && self.is_resizing(element, at),
+            close_up: None,
         });
         Some(filter_blur::apply(layer, blur))
     }

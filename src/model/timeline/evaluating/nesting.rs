@@ -10,6 +10,7 @@ use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
 use self::marquee::{Scroll, Strip};
+use super::close_up;
 use super::drawn::Edges;
 use super::layout;
 use super::stack::Placed;
@@ -43,6 +44,8 @@ pub(crate) struct View {
     pub(crate) fixed_box: Option<Edges>,
     /// The time at which videos and animated images are sampled, if that is not the layout's.
     pub(crate) footage_time: Option<MediaTime>,
+    /// Whether it is the canvas of a close-up, or lies within one.
+    pub(crate) is_close_up: bool,
 }
 
 impl View {
@@ -192,9 +195,17 @@ impl View {
             // Steps, so that the frames of a Ken Burns motion share a result.
             let zoom = (2.0 * layer.camera.zoom).ceil() / 2.0;
             let scale = (layer.detail * zoom).min(max_scale(right - left, bottom - top));
-            // The box starts on a pixel, however far the overflow extends.
-            let [x, y] = [left, top].map(|edge| (edge * scale).abs().floor());
-            (scale, (x, y), (x + right * scale, y + bottom * scale))
+            if let Some([left, top, right, bottom]) =
+                close_up::of_scene(layer, [left, top, right, bottom], scale, self)
+            {
+                let scale = layer.detail;
+                let [x, y] = [left, top].map(|edge| -(edge * scale + 1e-6).floor());
+                (scale, (x, y), (x + right * scale, y + bottom * scale))
+            } else {
+                // The box starts on a pixel, however far the overflow extends.
+                let [x, y] = [left, top].map(|edge| (edge * scale).abs().floor());
+                (scale, (x, y), (x + right * scale, y + bottom * scale))
+            }
         };
         #[expect(
             clippy::cast_possible_truncation,
@@ -206,6 +217,7 @@ impl View {
             scale,
             origin,
             size: (even(extent.0), even(extent.1)),
+            is_close_up: self.is_close_up || layer.close_up.is_some(),
             fixed_box: None,
             ..self
         };
@@ -230,6 +242,7 @@ impl Timeline {
             size: (self.composition.width, self.composition.height),
             is_survey: true,
             carries_covers: false,
+            is_close_up: false,
             footage_time: None,
             fixed_box: None,
         }
@@ -246,6 +259,7 @@ impl Timeline {
             size,
             is_survey: false,
             carries_covers: true,
+            is_close_up: false,
             footage_time: None,
             fixed_box: None,
         }
@@ -296,7 +310,7 @@ impl Timeline {
         } else if element.marquee().is_some() {
             self.marquee(element, &mut layer, at, view)?
         } else {
-            return Some(layer);
+            return Some(self.sharpen_vector(element, layer, at, view));
         };
         with_nested(layer, nested)
     }
@@ -370,9 +384,9 @@ impl Timeline {
         });
         blurred.camera = Camera::STILL;
         let view = self.view_inside(element, outer, view);
-        let stack = [blurred, sharp].map(|layer| {
+        let [blurred, sharp] = [blurred, sharp].map(|layer| {
             let (transform, blend) = (view.uniform(), Blend::NONE);
-            let layer = Layer {
+            Layer {
                 decoration: None,
                 distortion: None,
                 transform,
@@ -380,9 +394,10 @@ impl Timeline {
                 opacity: 1.0,
                 blend,
                 ..layer
-            };
-            Placed::of(layer, Some(element.index))
+            }
         });
+        let sharp = self.sharpen_vector(element, sharp, at, view);
+        let stack = [blurred, sharp].map(|layer| Placed::of(layer, Some(element.index)));
         // An opaque background lets the renderer work in YUV.
         let is_jpeg = self
             .source_of(element.index)
