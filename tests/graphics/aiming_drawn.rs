@@ -37,7 +37,8 @@ fn a_dot_is_on_a_member_of_any_group() {
     let other =
         shape(&json!({"id": "other", "width": 50, "height": 20, "fill": "#00f", "z_index": -1}));
     let elements = canvas(&[dot(&json!({"of": "button"})), button(&json!({})), other]);
-    let turned = json!({"translate": {"x": 0.2, "y": 0.1}, "scale": 1.5, "rotation_degrees": 20});
+    let turned =
+        json!({"translate": {"x": -0.1, "y": -0.05}, "scale": 1.5, "rotation_degrees": 20});
     let row = json!({"layout": {"direction": "row", "gap": 0.1}});
     let slide = json!({"animations": [{"type": "slide_up", "distance": 40, "duration": 1}]});
     let group = |id: &str, members: &[&str], fields: &Value| {
@@ -125,6 +126,12 @@ fn a_dot_goes_through_a_transition_with_its_target() {
     let inset = json!({"width": 120, "height": 60});
     let scenes = [empty(&inset), showing(&inset, &json!({"x": 20}))];
     assert_on_button(&joined("push_left", aiming.clone(), scenes), 10, 0.3);
+    // A zoom shortens the way to what it shows.
+    let scenes = [empty(&none), showing(&none, &none)];
+    let inner = joined("push_left", shape(&json!({"visible": false})), scenes);
+    let camera = json!({"type": "scene", "duration": 2, "zoom": 150, "elements": inner["elements"],
+        "transitions": inner["transitions"]});
+    assert_on_button(&canvas(&[aiming.clone(), camera]), 10, 0.5);
     // A shape that starts with footage is carried by the transition already.
     let cover = with(aiming, &json!({"time": 1, "duration": 1}));
     let footage = json!({"type": "image", "source_url": "http://host/quad.png", "duration": 1, "color_overlay": "#00f", "fit": "fill"});
@@ -165,8 +172,7 @@ fn aimed_at(target: &Value, x_anchor: &Value, y_anchor: &Value) -> (f64, f64) {
 fn anchors_refer_to_a_contained_picture_unless_its_box_is_stated() {
     // The box is at (50, 25) to (150, 75).
     let image = json!({"type": "image", "source_url": "http://host/quad.png", "scale": 50});
-    let video =
-        json!({"type": "video", "source_url": "http://host/dot.mp4", "width": 64, "scale": 100});
+    let video = json!({"type": "video", "source_url": "http://host/dot.mp4", "width": 64, "scale": 100, "fit": "contain"});
     let growing = json!({"width": [{"time": 0, "value": 100}, {"time": 2, "value": 300}]});
     for (fields, expected) in [
         (json!({}), (125.0, 25.0)),

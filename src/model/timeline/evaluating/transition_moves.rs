@@ -8,7 +8,7 @@ use super::drawn::of_rect;
 use super::motion_blur::translation;
 use crate::composition::Element;
 use crate::composition::time::MediaTime;
-use crate::scene::Homography;
+use crate::scene::{Homography, Rect};
 use crate::timeline::{Passage, Timeline};
 
 /// The side of a moving transition that an element is drawn in.
@@ -107,8 +107,8 @@ impl Timeline {
     /// `None`: the side faces away.
     fn side_move(&self, side: Side<'_>, progress: f64, at: MediaTime) -> Option<Homography> {
         let passage = side.passage;
-        let (width, height) =
-            self.canvas_at(self.composition.elements.get(passage.from)?, Some(at));
+        let from = self.composition.elements.get(passage.from)?;
+        let (width, height) = self.canvas_at(from, Some(at));
         // Without the parent's overflow, which may depend on the pose that is asked for.
         let part = self.part_of(passage, [0.0, 0.0, width, height], at)?;
         let moment = |edges| Moment {
@@ -122,15 +122,23 @@ impl Timeline {
         };
         match self.mixing_of(passage)? {
             Mixing::Shift(shift, direction) => {
-                // The sides move by whole pixels of the output.
+                // The sides cross what their scene's zoom shows of the part, by whole pixels of the output.
+                let scene = self.composition.parent(from);
+                let zoom = scene.and_then(|scene| Some(self.keyframed(scene, at)?.look()?.zoom));
+                let zoom = zoom.unwrap_or(1.0);
+                let shown = Rect {
+                    width: width.min(part.width * zoom),
+                    height: height.min(part.height * zoom),
+                    ..part
+                };
                 let view = self.output_view();
-                let [left, top, right, bottom] = of_rect(view.of_rect(part));
+                let [left, top, right, bottom] = of_rect(view.of_rect(shown));
                 let [left, top] = [left, top].map(|edge| (edge + 1e-6).floor());
                 let [right, bottom] = [right, bottom].map(|edge| (edge - 1e-6).ceil());
                 let shift = shift(&moment([left, top, right, bottom]), direction);
                 let [x, y] = if side.is_next { shift.to } else { shift.from };
-                let to_layout = view.transform().inverse()?;
-                Some(translation(to_layout.apply((x.into(), y.into()))))
+                let (x, y) = view.transform().inverse()?.apply((x.into(), y.into()));
+                Some(translation((x / zoom, y / zoom)))
             }
             Mixing::Faces(faces) => {
                 let faces = faces(&moment(of_rect(part)));
