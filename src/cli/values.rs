@@ -325,7 +325,7 @@ impl ValueFlags {
         let body = super::read(file)?;
         // The server reports malformed JSON.
         let request = Json::parse(&body).map(Json::into_value).unwrap_or_default();
-        if !request.is_object() || self.is_empty() && request["variables"].is_null() {
+        if !request.is_object() || self.is_empty() && !Template::is_needed_for(&request) {
             return Ok((body, None));
         }
         let template = Template::new(request, Dialect::Native).map_err(invalid)?;

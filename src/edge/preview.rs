@@ -254,11 +254,19 @@ pub(super) async fn respond(
         elements, boxes, ..
     }) = &mut drawn.layout
     {
-        let paths = elements
+        for span in elements.iter_mut() {
+            span.variants = expanded.variants(&span.path);
+        }
+        let spans = elements
             .iter_mut()
-            .map(|one| &mut one.path)
-            .chain(boxes.iter_mut().map(|one| &mut one.path));
-        paths.for_each(|path| *path = expanded.origin(path).0);
+            .map(|one| (&mut one.path, &mut one.used_at));
+        let boxes = boxes
+            .iter_mut()
+            .map(|one| (&mut one.path, &mut one.used_at));
+        for (path, used_at) in spans.chain(boxes) {
+            *used_at = expanded.used_at(path);
+            *path = expanded.origin(path).0;
+        }
     }
     let kind = if as_jpeg { "image/jpeg" } else { "image/png" };
     let mut response = if as_json {

@@ -21,6 +21,10 @@ fn sections() -> BTreeMap<String, &'static str> {
             include_str!("../../docs/templates.md"),
         ),
         (
+            "components".to_owned(),
+            include_str!("../../docs/components.md"),
+        ),
+        (
             "expressions".to_owned(),
             include_str!("../../docs/expressions.md"),
         ),

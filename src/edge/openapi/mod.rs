@@ -22,7 +22,7 @@ use super::config::EdgeConfig;
 use super::context::Edge;
 use super::error::ApiError;
 use super::params::Params;
-use crate::composition::json_schema;
+use crate::composition::editor_schema;
 
 /// Where the composition's schema is served, and so what it is called.
 const COMPOSITION_ID: &str = "/schemas/composition.json";
@@ -146,7 +146,7 @@ impl Document {
 }
 
 fn composition_schema() -> Value {
-    let mut schema = json_schema();
+    let mut schema = editor_schema();
     schema["$id"] = json!(COMPOSITION_ID);
     schema
 }

@@ -81,7 +81,9 @@ pub use outline::Outline;
 pub use path_data::PathData;
 pub use problem::{Violation, ViolationCode, Warning};
 pub(crate) use schema::SCHEMA_FIELD;
-pub use schema::{json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema};
+pub use schema::{
+    editor_schema, json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema,
+};
 pub use schema::{remove_background_schema, speak_schema};
 pub(crate) use source_use::SourceNeed;
 pub use source_use::{SourceKind, SourceUse};

@@ -81,6 +81,21 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
         json!(["string", "null"]),
         "In a template: the IANA time zone, such as `Europe/Berlin`, to which `date` and `time` convert timestamps with an offset.",
     );
+    schema["properties"]["define"] = json!({
+        "type": object(),
+        "description": "Makes the composition a template. Objects by name, from which array items take fields with `use`. \
+                        The `variables` of one are its parameters.",
+        "additionalProperties": {"type": "object"},
+    });
+    schema["properties"]["aspect_ratio"] = field(
+        json!(["number", "string", "null"]),
+        r#"Ratio of the canvas's width to its height, such as `"4:5"` or 1.5. It gives the missing side. Without either, the shorter is 1080."#,
+    );
+    let comment = field(
+        json!(["string", "null"]),
+        "A note for readers. It is dropped unread.",
+    );
+    schema["properties"]["comment"] = comment.clone();
     let names = field(
         object(),
         r#"In a template: names for expressions, as in `{"total": "price * count"}`."#,
@@ -105,13 +120,59 @@ fn add_templates(schema: &mut Map<String, Value>, definitions: &mut Map<String, 
             object(),
             r#"In a template: one copy for each item of a list, as in `{"over": "slides", "as": "slide"}`."#,
         );
+        fields["use"] = field(
+            json!(["string", "null"]),
+            "In a template: the name of the definition in `define` that this object takes its other fields from.",
+        );
+        fields["values"] = field(
+            object(),
+            "In a template: the parameters of the definition that `use` names.",
+        );
+        fields["variants"] = json!({
+            "type": ["array", "null"],
+            "description": "In a template: objects with `if` or `unless`, whose other fields replace these where that keeps them.",
+            "items": {"type": "object"},
+        });
+        fields["comment"] = comment.clone();
     }
+}
+
+/// [`json_schema`] for editors: it requires nothing else of an array item with `use`. Client generators could not read that.
+pub fn editor_schema() -> Value {
+    fn allow_uses(schema: &mut Value, items: &BTreeSet<String>) {
+        match schema {
+            Value::Array(parts) => parts.iter_mut().for_each(|part| allow_uses(part, items)),
+            Value::Object(keywords) => {
+                keywords
+                    .values_mut()
+                    .for_each(|part| allow_uses(part, items));
+                if let Some(item) = keywords.get_mut("items")
+                    && definition_name(item).is_some_and(|name| items.contains(name))
+                {
+                    let is_use = json!({"type": "object", "required": ["use"], "properties": {"use": {"type": "string"}}});
+                    *item = json!({"if": is_use, "else": item.take()});
+                }
+            }
+            _ => {}
+        }
+    }
+    let mut schema = json_schema();
+    let definitions = schema["$defs"].as_object().into_iter().flatten();
+    let with_use = definitions
+        .filter(|(name, one)| *name == "element" || one["properties"]["use"].is_object());
+    let items = with_use.map(|(name, _)| name.clone()).collect();
+    allow_uses(&mut schema, &items);
+    schema
+}
+
+/// The name of the definition that `schema` refers to.
+fn definition_name(schema: &Value) -> Option<&str> {
+    schema["$ref"].as_str()?.strip_prefix("#/$defs/")
 }
 
 /// Adds the names of the definitions that are items of an array in `schema`.
 fn collect_array_items(schema: &Value, names: &mut BTreeSet<String>) {
-    let reference = schema["items"]["$ref"].as_str();
-    names.extend(reference.and_then(|path| Some(path.strip_prefix("#/$defs/")?.to_owned())));
+    names.extend(definition_name(&schema["items"]).map(str::to_owned));
     let fields = schema.as_object().into_iter().flat_map(Map::values);
     for part in fields.chain(schema.as_array().into_iter().flatten()) {
         collect_array_items(part, names);
@@ -187,6 +248,20 @@ mod tests {
             let pointer = target.strip_prefix('#').expect("a local reference");
             assert!(schema.pointer(pointer).is_some(), "{target} leads nowhere");
         }
+    }
+
+    #[test]
+    fn an_editor_requires_nothing_else_of_a_use() {
+        let schema = editor_schema();
+        let motions = &schema["$defs"]["text"]["properties"]["motion"];
+        for list in [&schema["properties"]["elements"], motions] {
+            assert!(list.to_string().contains(r#""required":["use"]"#), "{list}");
+        }
+        assert!(
+            !schema["properties"]["groups"]
+                .to_string()
+                .contains(r#""use""#)
+        );
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! References by ID in a composition's JSON, after elements were copied or dropped.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -131,11 +132,10 @@ pub(super) struct Notes {
 }
 
 impl Links {
-    /// Notes that the elements in `container` are inside a repeat at this level.
-    pub(super) fn enclose(&mut self, container: &Value, level: usize) {
-        let children = container["elements"].as_array().into_iter().flatten();
-        for id in children.flat_map(ids) {
-            let known = self.enclosing_repeats.entry(id.to_owned()).or_default();
+    /// Notes that the elements with these IDs are inside a repeat at this level.
+    pub(super) fn enclose(&mut self, ids: Vec<Cow<'_, str>>, level: usize) {
+        for id in ids {
+            let known = self.enclosing_repeats.entry(id.into_owned()).or_default();
             *known = level.max(*known);
         }
     }

@@ -1,6 +1,6 @@
 //! Rules for what the author of a request has written, which do not hold for values and the results of expressions.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::links::walk_mut;
 use super::variables::{Kind, Variables, is_name};
@@ -21,29 +21,69 @@ pub(super) fn is_monospaced(family: &str) -> bool {
 pub(super) fn check(body: &Value, variables: Option<&Variables>) -> Vec<Warning> {
     let mut literals = Literals {
         variables,
+        define: &body["define"],
+        parameters: &Value::Null,
         warnings: Vec::new(),
     };
-    literals.visit(body, "", "", true);
+    literals.visit(body, body, "", "", true);
+    let family = body["font_family"].as_str().unwrap_or_default();
+    for (name, definition) in body["define"].as_object().into_iter().flatten() {
+        literals.parameters = &definition["variables"];
+        literals.visit(
+            definition,
+            definition,
+            &member("define", name),
+            family,
+            true,
+        );
+    }
     literals.warnings
 }
 
 struct Literals<'a> {
     variables: Option<&'a Variables>,
+    /// The template's checked definitions, and the parameters of the one that is being visited.
+    define: &'a Value,
+    parameters: &'a Value,
     warnings: Vec<Warning>,
 }
 
-impl Literals<'_> {
-    /// Checks a composition, an element or a span, which inherits `family`.
-    fn visit(&mut self, fields: &Value, path: &str, family: &str, is_visible: bool) {
-        let family = fields["font_family"].as_str().unwrap_or(family);
+impl<'a> Literals<'a> {
+    /// The string `key` of an item or of its definitions.
+    fn inherited(&self, item: &'a Value, key: &str) -> Option<&'a str> {
+        let mut layers =
+            std::iter::successors(Some(item), |item| self.define.get(item["use"].as_str()?));
+        layers.find_map(|layer| layer.get(key))?.as_str()
+    }
+
+    /// Checks the `fields` of a composition, an element or a span, or of a variant of that `owner`. It inherits `family`.
+    fn visit(
+        &mut self,
+        owner: &'a Value,
+        fields: &'a Value,
+        path: &str,
+        family: &'a str,
+        is_visible: bool,
+    ) {
+        let family = self.inherited(fields, "font_family").unwrap_or(family);
         let is_visible = is_visible && fields["visible"] != false;
         self.placeholders(fields, path, family, is_visible);
-        if is_visible && fields["type"].is_string() {
-            self.units(fields, path);
+        let kind = self.inherited(owner, "type");
+        if is_visible
+            && (kind.is_some() || owner.get("use").is_some() || path.starts_with("define"))
+        {
+            self.units(fields, kind, path);
         }
-        for list in ["elements", "spans"] {
+        for list in ["elements", "spans", "variants"] {
             for (index, child) in fields[list].as_array().into_iter().flatten().enumerate() {
-                self.visit(child, &item(&member(path, list), index), family, is_visible);
+                let owner = if list == "variants" { owner } else { child };
+                self.visit(
+                    owner,
+                    child,
+                    &item(&member(path, list), index),
+                    family,
+                    is_visible,
+                );
             }
         }
     }
@@ -77,7 +117,10 @@ impl Literals<'_> {
                 let (name, after) = text[start + 1..].split_once('}')?;
                 let (name, is_double) = (name.trim(), after.starts_with('}'));
                 let is_found = match self.variables {
-                    Some(variables) => !is_double && is_declared(variables, name),
+                    Some(variables) => {
+                        !is_double
+                            && (is_declared(variables, name) || self.parameters.get(name).is_some())
+                    }
                     None => is_double && !name.contains('{') && is_placeholder(name),
                 };
                 let is_escaped = text[..start].trim_end_matches('{').ends_with('\\');
@@ -101,7 +144,7 @@ impl Literals<'_> {
         }
     }
 
-    fn units(&mut self, fields: &Value, path: &str) {
+    fn units(&mut self, fields: &Value, kind: Option<&str>, path: &str) {
         let keyframes = &fields["keyframes"];
         let own = |field: &str| {
             fields[field]
@@ -127,7 +170,7 @@ impl Literals<'_> {
             }
         }
         let stroke = fields["stroke_width"].as_f64();
-        if let Some(value) = stroke.filter(|value| *value >= 1.0 && fields["type"] == "text") {
+        if let Some(value) = stroke.filter(|value| *value >= 1.0 && kind == Some("text")) {
             let remedy = fields["font_size"].as_f64().map_or_else(
                 || "divide it by font_size".to_owned(),
                 |size| format!("use {:.3}", value / size),
@@ -161,13 +204,25 @@ pub(super) fn set_decimals(body: &mut Value, decimals: impl Fn(usize) -> usize) 
     if body["dialect"] == "hosted" {
         return;
     }
-    walk_mut(body, &mut |element| {
-        if let Some(counter) = element.get_mut("counter")
+    let set = |counter: Option<&mut Value>| {
+        if let Some(counter) = counter
             && let Some(written) = written_decimals(counter)
         {
             counter["decimals"] = decimals(written.min(MAX_DECIMALS)).into();
         }
-    });
+    };
+    let mut visit = |element: &mut Map<String, Value>| {
+        set(element.get_mut("counter"));
+        let variants = element.get_mut("variants").and_then(Value::as_array_mut);
+        for variant in variants.into_iter().flatten() {
+            set(variant.get_mut("counter"));
+        }
+    };
+    walk_mut(body, &mut visit);
+    let define = body.get_mut("define").and_then(Value::as_object_mut);
+    for definition in define.into_iter().flat_map(Map::values_mut) {
+        walk_mut(definition, &mut visit);
+    }
 }
 
 fn written_decimals(counter: &Value) -> Option<usize> {

@@ -1,5 +1,6 @@
 //! Masks in a list whose elements may be dropped.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value};
@@ -7,19 +8,19 @@ use serde_json::{Map, Value};
 use super::budget::{Budget, object_bytes};
 
 /// The IDs that the elements of one list name as their masks.
-pub(super) struct MaskIds<'a>(BTreeSet<&'a str>);
+pub(super) struct MaskIds<'a>(pub(super) BTreeSet<Cow<'a, str>>);
 
 impl<'a> MaskIds<'a> {
     pub(super) fn of(list: &'a [Value]) -> Self {
         Self(
             list.iter()
-                .filter_map(|element| element["mask"].as_str())
+                .filter_map(|element| element["mask"].as_str().map(Cow::Borrowed))
                 .collect(),
         )
     }
 
-    pub(super) fn contains(&self, element: &Value) -> bool {
-        element["id"].as_str().is_some_and(|id| self.0.contains(id))
+    pub(super) fn has(&self, id: &str) -> bool {
+        self.0.contains(id)
     }
 
     /// Those that nothing in `list` names any more. They would be drawn as ordinary elements.
@@ -28,10 +29,10 @@ impl<'a> MaskIds<'a> {
         list: &mut [Value],
     ) -> impl Iterator<Item = &mut Map<String, Value>> {
         for id in MaskIds::of(list).0 {
-            self.0.remove(id);
+            self.0.remove(&*id);
         }
         list.iter_mut()
-            .filter(move |element| self.contains(element))
+            .filter(move |element| element["id"].as_str().is_some_and(|id| self.has(id)))
             .filter_map(Value::as_object_mut)
     }
 

@@ -4,7 +4,12 @@ mod blank_items;
 mod budget;
 #[cfg(test)]
 mod built_in_tests;
+mod canvas;
 mod cells;
+mod comments;
+#[cfg(test)]
+mod component_tests;
+mod components;
 mod csv_records;
 mod csv_rows;
 mod csv_selection;
@@ -108,6 +113,7 @@ pub use workbook::{
     workbook_to_csv,
 };
 
+use self::components::Components;
 use self::expand::{Expansion, Expressions, Filled};
 use self::fields::wrong_type;
 use self::formulas::Fuel;
@@ -147,11 +153,12 @@ pub enum Missing {
     Sample,
 }
 
-/// A request whose declarations and placeholders are valid. Without `variables`, it expands to itself.
+/// A request whose declarations and placeholders are valid. Without `variables` or `define`, it expands to itself.
 #[derive(Debug)]
 pub struct Template {
     body: Json,
     variables: Option<Variables>,
+    components: Components,
     /// The request's own `values`.
     values: Values,
     /// A batch's values for all rows.
@@ -193,14 +200,14 @@ impl Template {
             let path = member("", SCHEMA_FIELD);
             return Err(vec![wrong_type(&path, "a string", &other)]);
         }
-        let variables = take("variables")
+        let mut variables = take("variables")
             .map(|declared| Variables::read(&declared, "variables", 0, &mut errors));
         let values = match take("values") {
             None => Values::new(),
             Some(Value::Object(values)) => values,
             Some(other) => return Err(vec![wrong_type("values", "an object", &other)]),
         };
-        for name in ["locale", "time_zone"] {
+        for name in ["locale", "time_zone", "define"] {
             if let Some(fields) = body.as_object_mut()
                 && fields.get(name).is_some_and(Value::is_null)
             {
@@ -210,13 +217,26 @@ impl Template {
         if dialect != Dialect::Native && body.is_object() && body["dialect"].is_null() {
             body["dialect"] = dialect.name().into();
         }
+        comments::remove(&mut body).map_err(|error| vec![error])?;
+        if body.get("define").is_some() {
+            variables.get_or_insert_default();
+        }
+        let mut components = Components::default();
+        match variables {
+            Some(_) => components = Components::read(&body, &mut errors),
+            None => errors.extend(canvas::apply_ratio(&mut body).err()),
+        }
+        if !errors.is_empty() {
+            return Err(errors);
+        }
         let warnings = literals::check(&body, variables.as_ref());
         literals::set_decimals(&mut body, |written| written);
         let mut drawn = BTreeSet::new();
         let mut expressions = Expressions::default();
-        if let Some(variables) = variables.as_ref().filter(|_| errors.is_empty()) {
+        if let Some(variables) = &variables {
             let samples = variables.samples();
-            let mut check = Expansion::new(&samples, Cow::default(), None);
+            let library = components.with(&body);
+            let mut check = Expansion::new(&samples, library, Cow::default(), None);
             check.sampled = variables.names().collect();
             let mut whole = check.composition(&body);
             errors = std::mem::take(&mut check.errors);
@@ -241,6 +261,10 @@ impl Template {
                 });
                 errors = whole.blame(found);
             }
+            if errors.is_empty() {
+                check.check_definitions();
+                errors = std::mem::take(&mut check.errors);
+            }
             expressions = check.expressions.into_owned();
             drawn = check.drawn;
         }
@@ -248,6 +272,7 @@ impl Template {
             Ok(Self {
                 body: Json::new(body),
                 variables,
+                components,
                 values,
                 shared: None,
                 drawn,
@@ -260,7 +285,13 @@ impl Template {
         }
     }
 
-    /// Whether the request declares `variables`.
+    /// Whether a request must pass through [`Self::new`] and [`Self::expand`] before it is validated.
+    pub fn is_needed_for(request: &Value) -> bool {
+        let fields = ["variables", "define", canvas::ASPECT_RATIO];
+        fields.iter().any(|field| !request[field].is_null()) || comments::may_have(request)
+    }
+
+    /// Whether the request declares `variables` or `define`.
     pub fn has_variables(&self) -> bool {
         self.variables.is_some()
     }
@@ -320,6 +351,7 @@ impl Template {
         };
         let mut expansion = Expansion::new(
             &values,
+            self.components.with(self.body.value()),
             Cow::Borrowed(&self.expressions.0),
             Some((max_elements, max_bytes)),
         );
@@ -463,8 +495,26 @@ impl Expanded {
     /// The template's path for one of the composition, and which copy of the innermost repeat it is in.
     pub fn origin(&self, path: &str) -> (String, Option<usize>) {
         let Origin { path, copy } = self.origins.of(path);
-        let copy = copy.and_then(|id| self.origins.copies.get(id));
+        let copy = self.origins.repeats(copy).next();
         (path, copy.map(|copy| copy.index))
+    }
+
+    /// The path of the outermost use whose definition has the element at `path` of the composition.
+    pub fn used_at(&self, path: &str) -> Option<String> {
+        let outermost = self.origins.uses(self.origins.of(path).copy).last();
+        outermost.map(|used| used.path.clone())
+    }
+
+    /// The paths of the kept variants of the element at `path` of the composition, in the order in which they apply.
+    pub fn variants(&self, path: &str) -> Vec<String> {
+        let layers = self
+            .origins
+            .layers
+            .get(&self.origins.of(path))
+            .into_iter()
+            .flatten();
+        let variants = layers.filter(|layer| layer.is_variant);
+        variants.map(|layer| layer.origin.path.clone()).collect()
     }
 
     /// Warnings about the template and its values, which the composition no longer shows.
@@ -537,6 +587,7 @@ impl Expanded {
                 }
                 None => field,
             };
+            self.origins.name_uses(&mut violation.message, copy);
             // The copies of an element share its faults.
             if self.origins.tagged.is_empty() || !blamed.contains(&violation) {
                 blamed.push(violation);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minijinja::machinery::ast::{BinOp, BinOpKind, CallArg, Expr, Filter};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::expression::{keeps_ratio, string_literal};
 use super::notation::Written;
@@ -82,6 +82,8 @@ pub(super) struct NumberUses {
     pub(super) currencies: BTreeSet<String>,
     /// Whether a branch of `a if c else b` is being visited.
     is_in_branch: bool,
+    /// The units of the parameters of each definition that has been visited.
+    parameters: BTreeMap<String, Vec<(String, Shown)>>,
 }
 
 impl Template {
@@ -102,6 +104,7 @@ impl Template {
 #[derive(Default)]
 struct Aliases(Vec<Alias>);
 
+#[derive(Clone)]
 struct Alias {
     name: String,
     /// The path of the list that its items come from.
@@ -137,7 +140,7 @@ impl Aliases {
 impl NumberUses {
     fn of(template: &Value) -> Self {
         let mut uses = Self::default();
-        uses.visit(template, &mut Aliases::default());
+        uses.visit(template, template, &mut Aliases::default());
         uses
     }
 
@@ -151,16 +154,29 @@ impl NumberUses {
         uses
     }
 
-    fn visit(&mut self, value: &Value, aliases: &mut Aliases) {
+    fn visit(&mut self, template: &Value, value: &Value, aliases: &mut Aliases) {
         match value {
-            Value::Object(_) => self.visit_object(value, aliases),
-            Value::Array(items) => items.iter().for_each(|item| self.visit(item, aliases)),
+            Value::Object(_) => self.visit_object(template, value, false, aliases),
+            Value::Array(items) => {
+                for item in items {
+                    match item {
+                        Value::Object(_) => self.visit_object(template, item, true, aliases),
+                        _ => self.visit(template, item, aliases),
+                    }
+                }
+            }
             Value::String(text) => self.visit_text(text, aliases),
             _ => {}
         }
     }
 
-    fn visit_object(&mut self, object: &Value, aliases: &mut Aliases) {
+    fn visit_object(
+        &mut self,
+        template: &Value,
+        object: &Value,
+        is_item: bool,
+        aliases: &mut Aliases,
+    ) {
         let outer = aliases.0.len();
         let repeat = &object["repeat"];
         let repeat = repeat["as"].as_str().zip(repeat["over"].as_str());
@@ -174,8 +190,14 @@ impl NumberUses {
         for definition in &definitions {
             aliases.push(&definition.name, &definition.source);
         }
-        for (_, field) in object.as_object().into_iter().flatten() {
-            self.visit(field, aliases);
+        for (key, field) in object.as_object().into_iter().flatten() {
+            // A definition is visited where it is used.
+            if key != "define" {
+                self.visit(template, field, aliases);
+            }
+        }
+        if is_item {
+            self.visit_use(template, object, aliases);
         }
         for definition in definitions.iter().rev() {
             self.visit_name(&definition.name, &definition.source, aliases);
@@ -184,6 +206,60 @@ impl NumberUses {
             self.visit_name(alias, unbraced(over), aliases);
         }
         aliases.0.truncate(outer);
+    }
+
+    /// Gives the `values` of an item the units that its definition shows its parameters in.
+    fn visit_use(&mut self, template: &Value, item: &Value, aliases: &Aliases) {
+        let name = item["use"].as_str().unwrap_or_default();
+        let Some(definition) = template["define"].get(name) else {
+            return;
+        };
+        if !self.parameters.contains_key(name) {
+            self.visit_definition(template, name, aliases);
+        }
+        for (parameter, shown) in self.parameters[name].clone() {
+            let is_number = definition["variables"][&parameter]["type"] == "number";
+            let source = item["values"][&parameter]
+                .as_str()
+                .and_then(sole_placeholder);
+            let Some(Ok(expr)) = source.filter(|_| is_number).map(expression::parse) else {
+                continue;
+            };
+            // A value keeps its notation, which a result lacks.
+            let is_value = matches!(expr, Expr::Var(_) | Expr::GetAttr(_));
+            for unit in shown.0 {
+                match unit {
+                    Unit::Cents if !is_value => {}
+                    Unit::Percent if !is_value => {
+                        self.visit_expr(&expr, Some(&Unit::Ratio), aliases);
+                    }
+                    _ => self.visit_expr(&expr, Some(&unit), aliases),
+                }
+            }
+        }
+    }
+
+    /// Collects the units of a definition's parameters, which hide the variables of their names.
+    fn visit_definition(&mut self, template: &Value, name: &str, aliases: &Aliases) {
+        // Ends a cycle through a group, whose `use` is an unknown field.
+        self.parameters.insert(name.to_owned(), Vec::new());
+        let definition = &template["define"][name];
+        let declared = definition["variables"].as_object().into_iter().flatten();
+        let path = |parameter: &str| format!("values.{parameter}");
+        let hidden =
+            declared.map(|(parameter, _)| (parameter, self.values.remove(&path(parameter))));
+        let hidden = Vec::from_iter(hidden);
+        let root_names = template["let"].as_object().map_or(0, Map::len);
+        let mut own = Aliases(aliases.0.iter().take(root_names).cloned().collect());
+        self.visit_object(template, definition, true, &mut own);
+        let mut parameters = Vec::new();
+        for (parameter, hidden) in hidden {
+            let shown = self.values.remove(&path(parameter));
+            parameters.extend(shown.map(|shown| (parameter.clone(), shown)));
+            self.values
+                .extend(hidden.map(|hidden| (path(parameter), hidden)));
+        }
+        self.parameters.insert(name.to_owned(), parameters);
     }
 
     /// A name has collected units like a variable, and passes them on to its expression. Its value is a plain number.

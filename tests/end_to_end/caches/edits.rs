@@ -35,15 +35,19 @@ const COUPLED: [&str; 10] = [
     "to_id",
 ];
 /// Fields that expansion removes before a render is planned.
-const TEMPLATE: [&str; 8] = [
+const TEMPLATE: [&str; 12] = [
     "$schema",
+    "comment",
+    "define",
     "if",
     "let",
     "repeat",
     "time_zone",
     "unless",
+    "use",
     "values",
     "variables",
+    "variants",
 ];
 /// Fields that need a model or a voice, which these servers lack.
 const MODELS: [&str; 7] = [

@@ -5,7 +5,7 @@ import { type Schema, variantsOf } from "./schema";
 const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
 /** An object with no more fields shows them all. */
 const SMALL_GROUP = 6;
-export const DIRECTIVES = ["let", "if", "unless", "repeat"];
+export const DIRECTIVES = ["let", "if", "unless", "repeat", "use", "values", "variants", "comment"];
 /** A text that may be this long gets several lines. */
 const LONG_TEXT = 4096;
 /** The schema of a value in an object that declares no fields. */

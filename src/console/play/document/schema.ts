@@ -6,6 +6,8 @@ export interface Schema {
   anyOf?: Schema[];
   oneOf?: Schema[];
   items?: Schema;
+  /** What an array item is, unless it has `use`. */
+  else?: Schema;
   properties?: Record<string, Schema>;
   additionalProperties?: Schema | boolean;
   required?: string[];
@@ -26,6 +28,7 @@ export interface Schema {
 
 /** The alternatives of a schema, with references resolved. */
 export function variantsOf(root: Schema, schema?: Schema): Schema[] {
+  if (schema?.else?.$ref) return variantsOf(root, schema.else);
   if (schema?.$ref) return variantsOf(root, root.$defs?.[schema.$ref.replace("#/$defs/", "")]);
   return schema ? ((schema.anyOf ?? schema.oneOf)?.flatMap((one) => variantsOf(root, one)) ?? [schema]) : [];
 }

@@ -35,9 +35,9 @@ pub(super) const TRANSITIONS: Limited<Transition> =
 object! {
     /// A composition that passed validation. Lengths are still relative: sources are not probed yet.
     Composition / CompositionGiven = "composition" {
-        /// Canvas width in pixels, 16 to 8192. Set together with `height` or `format_source`.
+        /// Canvas width in pixels, 16 to 8192. Set together with `height`, `aspect_ratio` or `format_source`.
         width: u32, or "1280" = Integer { min: 16, max: 8192 };
-        /// Canvas height in pixels, 16 to 8192. Set together with `width` or `format_source`.
+        /// Canvas height in pixels, 16 to 8192. Set together with `width`, `aspect_ratio` or `format_source`.
         height: u32, or "720" = Integer { min: 16, max: 8192 };
         /// Output duration in seconds. Defaults to the end of the last visible element, or 10 if there is none. Audio
         /// without an `out_point` extends the output beyond the visual elements only if it is a voice-over.

@@ -422,7 +422,12 @@ pub(crate) fn reader_except<'a, 'r, 'l>(
         } else if let Some(others) = table.tag.and_then(|_| Elements::types_with(name)) {
             message = format!("{message}; {name} is a field of {others}");
         }
-        if ["let", "repeat"].contains(&name.as_str()) && map[name].is_object() {
+        let is_directive = match name.as_str() {
+            "let" | "repeat" => map[name].is_object(),
+            "use" | "variants" => true,
+            _ => false,
+        };
+        if is_directive {
             message += "; it needs a template with `variables`, which may be {}, and applies to array items other than groups";
         } else if name == "time_zone" {
             message +=

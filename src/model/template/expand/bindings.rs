@@ -26,22 +26,24 @@ static SCOPE_HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
 
 impl Expansion<'_> {
     /// Extends the scope. The caller restores it.
-    pub(super) fn bind(&mut self, definition: &Definition, binder: Binder, mut bound: Bound) {
+    pub(super) fn bind(&mut self, name: &str, source: &str, binder: Binder, mut bound: Bound) {
         // A check ignores the conditions that may guard a use of the name.
         bound.provenance.is_sampled |= self.keeps_all;
         let key = SCOPE_HASHER.hash_one((
             self.scope().key(),
             std::mem::discriminant(&binder),
-            &definition.name,
-            &definition.source,
+            name,
+            source,
         ));
+        let is_in_definition = matches!(binder, Binder::Use(_)) || self.scope().is_in_definition();
         let outer = self.bindings.take();
         self.bindings = Some(Arc::new(Binding {
-            name: definition.name.clone(),
+            name: name.to_owned(),
             binder,
             bound,
             slot: outer.as_ref().map_or(0, |outer| outer.slot + 1),
             key,
+            is_in_definition,
             outer,
         }));
     }
@@ -54,7 +56,8 @@ impl Expansion<'_> {
         }
         let path = member(path, "let");
         let definitions = self.definitions_of(written, &path)?;
-        let count = self.scope().bindings().count() - self.scope().level() + definitions.len();
+        let is_let = |binding: &&Binding| matches!(binding.binder, Binder::Let { .. });
+        let count = self.scope().bindings().filter(is_let).count() + definitions.len();
         if count > MAX_LETS {
             self.errors.push(too_many_names(&path, count));
             return None;
@@ -94,7 +97,7 @@ impl Expansion<'_> {
             bound.value = deferred_error(format!("{:.500}, in {path}", error.message));
         }
         let renamed = self.named_value(source);
-        self.bind(definition, Binder::Let { renamed }, bound);
+        self.bind(name, source, Binder::Let { renamed }, bound);
         Some(())
     }
 
@@ -105,9 +108,16 @@ impl Expansion<'_> {
             return Some(());
         }
         let scope = self.scope();
-        let hidden = if scope.variables.get(name).is_some() {
+        // A definition may hide the composition's names, and any name may hide `canvas`.
+        let is_taken = |binding: &Binding| {
+            binding.is_in_definition == scope.is_in_definition()
+                && !matches!(binding.binder, Binder::Canvas)
+        };
+        let hidden = if scope.variables.get(name).is_some() && !scope.is_in_definition() {
             "a variable"
-        } else if scope.get(name).is_some() {
+        } else if scope.parameter(name).is_some() {
+            "a parameter"
+        } else if scope.get(name).is_some_and(is_taken) {
             "the name of an enclosing let or repeat"
         } else if name == "loop" || names_read(name) != [name] {
             "a word of the expression language"

@@ -15,7 +15,7 @@ use crate::template::variables::is_name;
 
 pub(super) const DIRECTIVES: [&str; 4] = ["repeat", "let", "if", "unless"];
 /// A large object takes time to copy even if its placeholders are free and empty.
-const TEMPLATE_BYTES_PER_FUEL: usize = 1024;
+pub(super) const TEMPLATE_BYTES_PER_FUEL: usize = 1024;
 
 /// What an object in an array is.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -127,10 +127,10 @@ impl<'a> Expansion<'a> {
         }
         let is_repeated = !template["repeat"].is_null();
         // The limits on kept and dropped elements bound a single level of them.
-        let fuel = if role == Role::Element && !(is_repeated && self.scope().level() > 0) {
+        let fuel = if role == Role::Element && !(is_repeated && self.level() > 0) {
             0
         } else {
-            1 + ((path.len() + json_bytes(template)) / TEMPLATE_BYTES_PER_FUEL) as u64
+            1 + ((path.len() + self.library.json_bytes(template)) / TEMPLATE_BYTES_PER_FUEL) as u64
         };
         let outer = self.bindings.clone();
         if !is_repeated {
@@ -172,8 +172,10 @@ impl<'a> Expansion<'a> {
             level: alias.provenance.level,
             index: position.index,
             item_path,
+            used: None,
         });
-        self.bind(&repeat.definition, Binder::Repeat(position), alias);
+        let Definition { name, source } = &repeat.definition;
+        self.bind(name, source, Binder::Repeat(position), alias);
         let has_output = if position.length == 0 {
             self.bind_let(template, path).is_some() && visit(self, Verdict::NoItems)
         } else {
@@ -192,15 +194,25 @@ impl<'a> Expansion<'a> {
         if self.bind_let(template, path).is_none() {
             return false;
         }
+        let verdict = self.verdict(template, path);
+        visit(self, verdict)
+    }
+
+    /// The number of repeats around the current item, also those outside its definition.
+    pub(super) fn level(&self) -> usize {
+        self.copy.map_or(0, |id| self.origins.copies[id].level)
+    }
+
+    /// What the conditions of an item or a variant decide.
+    pub(super) fn verdict(&mut self, template: &Value, path: &str) -> Verdict {
         let wanted = self.condition(&template["if"], path, "if");
         let unwanted = self.condition(&template["unless"], path, "unless");
-        let verdict = match (wanted, unwanted) {
+        match (wanted, unwanted) {
             _ if self.keeps_all => Verdict::Kept,
             (Some(false), _) => Verdict::Dropped("if"),
             (_, Some(true)) => Verdict::Dropped("unless"),
             _ => Verdict::Kept,
-        };
-        visit(self, verdict)
+        }
     }
 
     fn repeat_of(&mut self, written: &Value, path: &str) -> Option<Repeat> {
@@ -213,7 +225,7 @@ impl<'a> Expansion<'a> {
             self.errors.append(&mut errors);
             return None;
         }
-        let level = self.scope().level() + 1;
+        let level = self.level() + 1;
         if level > MAX_REPEAT_LEVELS {
             let message = format!("repeats exceed the limit of {MAX_REPEAT_LEVELS} levels");
             self.reject(path, ViolationCode::LimitExceeded, message);
@@ -278,18 +290,5 @@ impl<'a> Expansion<'a> {
         Item::sample(fields, &self.values.variables)
             .map(minijinja::Value::from_object)
             .unwrap_or_default()
-    }
-}
-
-/// About the length of its JSON.
-fn json_bytes(value: &Value) -> usize {
-    2 + match value {
-        Value::String(text) => text.len(),
-        Value::Array(items) => items.iter().map(json_bytes).sum(),
-        Value::Object(fields) => fields
-            .iter()
-            .map(|(key, value)| key.len() + json_bytes(value))
-            .sum(),
-        _ => 0,
     }
 }

@@ -91,6 +91,14 @@ impl Expansion<'_> {
     }
 
     pub(super) fn compile(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
+        let expression = self.cached(source, path)?;
+        match self.require_known_canvas(&expression) {
+            Ok(()) => Some(expression),
+            Err(error) => self.fail(error, source, path),
+        }
+    }
+
+    fn cached(&mut self, source: &str, path: &str) -> Option<Arc<Expression>> {
         let key = (self.scope().key(), source.to_owned());
         if let Some(expression) = self.expressions.cached.get(&key) {
             return Some(Arc::clone(expression));
@@ -125,21 +133,16 @@ impl Expansion<'_> {
         result
     }
 
-    /// An expression is blamed on its first input that is a stand-in, or else on its only one.
     pub(super) fn provenance(&self, expression: &Expression) -> Provenance {
         let mut result = Provenance::default();
         let inputs = &expression.inputs;
         for input in inputs.iter().filter_map(|input| self.provenance_of(input)) {
-            result.level = result.level.max(input.level);
-            if !result.is_sampled && (input.is_sampled || inputs.len() == 1) {
-                result.is_sampled = input.is_sampled;
-                result.source = input.source;
-            }
+            result.include(input, inputs.len() == 1);
         }
         result
     }
 
-    fn provenance_of(&self, input: &Input) -> Option<Provenance> {
+    pub(super) fn provenance_of(&self, input: &Input) -> Option<Provenance> {
         let scope = self.scope();
         Some(match input {
             Input::Variable(name) => Provenance {
@@ -147,6 +150,7 @@ impl Expansion<'_> {
                 is_sampled: self.sampled.contains(&name.as_str()),
                 level: 0,
             },
+            Input::Parameter(name) => scope.parameter(name)?.argument.provenance.clone(),
             Input::Field { owner, name } => {
                 let binding = scope.get(owner)?;
                 let mut provenance = binding.bound.provenance.clone();
@@ -167,7 +171,7 @@ impl Expansion<'_> {
         // The message of an unknown name quotes it.
         if error.code != ViolationCode::UnknownReference {
             let copy = self.copy.filter(|_| !self.keeps_all);
-            let item = match copy.map(|id| &self.origins.copies[id]) {
+            let item = match self.origins.repeats(copy).next() {
                 Some(Copied {
                     item_path: Some(path),
                     ..

@@ -30,6 +30,16 @@ fn has_html(text: &str) -> bool {
     })
 }
 
+/// Whether `path` is the `text` of an element or a span, which is an array item or a definition.
+fn is_drawn_text(path: &str) -> bool {
+    path.strip_suffix(".text").is_some_and(|owner| {
+        owner.ends_with(']')
+            || owner
+                .strip_prefix("define.")
+                .is_some_and(|name| !name.contains('.'))
+    })
+}
+
 impl Expansion<'_> {
     fn warn(&mut self, path: &str, message: &str) {
         self.warn_with(WarningCode::SuspiciousExpression, path, message);
@@ -44,7 +54,7 @@ impl Expansion<'_> {
 
     /// Reports HTML in the `result` of a placeholder. That of an `enum` is the author's own.
     pub(super) fn lint_html(&mut self, result: &str, kind: &Kind, path: &str) {
-        if !path.ends_with("].text") || !result.contains(['<', '&']) {
+        if !is_drawn_text(path) || !result.contains(['<', '&']) {
             return;
         }
         let code = match (has_html(result), kind) {
@@ -61,14 +71,9 @@ impl Expansion<'_> {
 
     /// Reports a required text that leaves the `placeholder` in the field at `path` blank. `source` is that of an expression.
     pub(super) fn lint_empty(&mut self, placeholder: &str, source: Option<ValuePath>, path: &str) {
-        let is_output = [
-            "].text",
-            ".speech.text",
-            ".counter.prefix",
-            ".counter.suffix",
-        ];
+        let is_output = [".speech.text", ".counter.prefix", ".counter.suffix"];
         let is_expected = placeholder.split_whitespace().any(|word| word == "if");
-        if is_output.iter().any(|field| path.ends_with(field))
+        if (is_drawn_text(path) || is_output.iter().any(|field| path.ends_with(field)))
             && !is_expected
             && let Some(value) = source.or_else(|| self.named_value(placeholder))
             && self.is_blank_required(&value)

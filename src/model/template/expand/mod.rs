@@ -1,12 +1,15 @@
 //! One pass over a template: substitutes values, evaluates conditions and copies repeated objects.
 
 mod bindings;
+mod canvas;
 mod conditions;
 mod copies;
 mod dates;
 mod evaluate;
+mod layers;
 mod lints;
 mod locale;
+mod parameters;
 mod substitute;
 
 use std::borrow::Cow;
@@ -15,22 +18,25 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use icu_locale_core::Locale;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 pub(super) use evaluate::Expressions;
 pub(super) use substitute::Filled;
 
 use self::copies::{DIRECTIVES, Role, Verdict};
+use self::layers::{Layered, Namespace};
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
+use super::components::{Library, prefixed_id};
 use super::definitions::Definition;
 use super::expression::{Calendar, Context};
 use super::fields::violation;
 use super::format::DEFAULT_LOCALE;
 use super::links::{self, Links, Notes, ORIGIN, STUB};
+use super::masks::MaskIds;
 use super::origins::{CopyId, Origins};
 use super::placeholders::Place;
 use super::record::Record;
-use super::scope::Binding;
+use super::scope::{Binding, Provenance};
 use super::variables::{MAX_ITEMS, is_name, is_word_character};
 use super::{MAX_VIOLATIONS, piles};
 use crate::composition::{Violation, ViolationCode, Warning, item, member};
@@ -45,7 +51,11 @@ const STUB_FIELDS: usize = 7;
 /// The `time` of the innermost repeated element.
 #[derive(Default)]
 struct RepeatedTime {
+    /// The path of that element.
+    element: String,
+    /// Where its `time` is written, for this copy and for the first.
     path: String,
+    first_path: Option<String>,
     /// The level of that repeat.
     level: usize,
     /// Whether it has read that repeat's `loop` or item in this copy.
@@ -60,6 +70,21 @@ pub(super) struct Expansion<'a> {
     keeps_all: bool,
     /// The innermost binding in scope.
     bindings: Option<Arc<Binding>>,
+    /// That of the composition, which definitions see.
+    root: Option<Arc<Binding>>,
+    library: Library<'a>,
+    /// Whether a use is written out. It is not while the definitions are checked by themselves.
+    follows_uses: bool,
+    /// The IDs of the definition that is being expanded.
+    namespace: Option<Rc<Namespace<'a>>>,
+    /// Why `canvas` cannot be read.
+    canvas_fault: Option<&'static str>,
+    /// What the placeholders of an argument, or of the canvas's size, have read so far.
+    reads: Option<Provenance>,
+    /// From a check: elements with the fields of variants that others replace.
+    variant_samples: Vec<Value>,
+    /// The number of `errors` that name the uses around them.
+    attributed_errors: usize,
     /// The most memory that the values in scope have taken.
     peak_bound_bytes: usize,
     /// Each `let` that has been read, by its address in the template.
@@ -101,6 +126,7 @@ impl<'a> Expansion<'a> {
     /// Without a `limit` of elements and bytes, it checks the template.
     pub(super) fn new(
         values: &'a Record,
+        library: Library<'a>,
         expressions: Cow<'a, Expressions>,
         limit: Option<(usize, usize)>,
     ) -> Self {
@@ -111,6 +137,14 @@ impl<'a> Expansion<'a> {
             max_items: values.longest_list().max(MAX_ITEMS),
             keeps_all: limit.is_none(),
             bindings: None,
+            root: None,
+            library,
+            follows_uses: true,
+            namespace: None,
+            canvas_fault: None,
+            reads: None,
+            variant_samples: Vec::new(),
+            attributed_errors: 0,
             peak_bound_bytes: 0,
             definitions: HashMap::new(),
             copy: None,
@@ -159,10 +193,15 @@ impl<'a> Expansion<'a> {
             self.read_locale(locale);
         }
         let dates = self.read_dates(template);
-        let mut expanded = match dates.and_then(|()| self.bind_let(template, "")) {
-            Some(()) => self.container(template, ""),
-            None => Value::Null,
-        };
+        let mut expanded = Value::Null;
+        if dates.is_some() {
+            self.bind_canvas(template);
+            if self.bind_let(template, "").is_some() {
+                self.root.clone_from(&self.bindings);
+                expanded = self.container(template, "");
+                self.apply_ratio(template, &mut expanded);
+            }
+        }
         self.write_locale(&mut expanded);
         let (elements, bytes) = self.limit;
         if self.size.0 > elements {
@@ -211,52 +250,84 @@ impl<'a> Expansion<'a> {
 
     /// The composition or an element.
     fn container(&mut self, template: &'a Value, path: &str) -> Value {
+        let layered = (!path.is_empty())
+            .then(|| self.layered(template, path))
+            .flatten();
+        let fields = template.as_object();
+        let count = layered
+            .as_ref()
+            .map_or(fields.map_or(0, Map::len), Layered::field_count);
         // It may also get `ORIGIN` and `time`.
-        let capacity = template.as_object().map_or(0, |fields| fields.len() + 2);
-        let mut object = self.budget.object(capacity).unwrap_or_default();
-        for (key, value) in template.as_object().into_iter().flatten() {
-            let at = member(path, key);
-            let expanded = match (key.as_str(), value) {
-                (key, _) if !path.is_empty() && DIRECTIVES.contains(&key) => None,
-                ("locale" | "time_zone" | "let", _) if path.is_empty() => None,
-                ("elements", Value::Array(elements)) => {
-                    Some(self.elements(template, elements, &at).into())
-                }
-                ("transitions" | "groups", Value::Array(items)) => {
-                    let role = match key.as_str() {
-                        "groups" => Role::Group,
-                        _ => Role::Transition,
-                    };
-                    let items = self.array(items, &at, role, |this, one, path| {
-                        let one = this.fill_item(one, Place::Other, path, role)?;
-                        this.tagged(one, path)
-                    });
-                    Some(items.into())
-                }
-                // An empty text styles and boosts nothing.
-                ("words" | "word_boost", Value::Array(items)) => {
-                    let place = Place::Other.child(key);
-                    let words = self.array(items, &at, Role::Other, |this, template, path| {
-                        let one = this.fill_item(template, place, path, Role::Other)?;
-                        let word = if one.is_object() { &one["word"] } else { &one };
-                        let written = template.get("word").unwrap_or(template);
-                        let is_emptied = written.is_string()
-                            && written != word
-                            && (word.is_null() || word == "");
-                        (!is_emptied).then_some(one)
-                    });
-                    Some(words.into())
-                }
-                _ => self.fill(value, Place::Other.child(key), &at),
-            };
-            self.size.1 += key.len();
-            if let Some(value) = expanded
-                && self.budget.spend(key.len())
+        let mut object = self.budget.object(count + 2).unwrap_or_default();
+        let mut add = |this: &mut Self, key: &'a str, value: &'a Value, owner: &str| {
+            let expanded = this.container_field(template, key, value, owner);
+            this.size.1 += key.len();
+            if let Some(mut value) = expanded
+                && this.budget.spend(key.len())
             {
-                object.insert(key.clone(), value);
+                this.qualify_ids(key, &mut value);
+                object.insert(key.to_owned(), value);
+            }
+        };
+        if let Some(item) = &layered {
+            self.each_field(item, add);
+            let kind = &self.library.owner(template, "type")["type"];
+            self.check_replaced(item, Place::Other, Some(kind));
+        } else {
+            for (key, value) in fields.into_iter().flatten() {
+                add(self, key, value, path);
             }
         }
         object.into()
+    }
+
+    /// A field of `container` that is written in the object at `owner`. `None` omits it.
+    fn container_field(
+        &mut self,
+        container: &'a Value,
+        key: &str,
+        value: &'a Value,
+        owner: &str,
+    ) -> Option<Value> {
+        let at = member(owner, key);
+        match (key, value) {
+            (key, _) if !owner.is_empty() && DIRECTIVES.contains(&key) => None,
+            ("locale" | "time_zone" | "let" | "define", _) if owner.is_empty() => None,
+            ("variables", _) if !self.follows_uses => None,
+            ("elements", Value::Array(elements)) => {
+                let container = self.library.owner(container, "type");
+                Some(self.elements(container, elements, &at).into())
+            }
+            ("transitions" | "groups", Value::Array(items)) => {
+                let role = match key {
+                    "groups" => Role::Group,
+                    _ => Role::Transition,
+                };
+                let items = self.array(items, &at, role, |this, one, path| {
+                    let one = this.fill_item(one, Place::Other, path, role)?;
+                    this.tagged(one, path)
+                });
+                Some(items.into())
+            }
+            // An empty text styles and boosts nothing.
+            ("words" | "word_boost", Value::Array(items)) => {
+                let place = Place::Other.child(key);
+                let words = self.array(items, &at, Role::Other, |this, template, path| {
+                    let one = this.fill_item(template, place, path, Role::Other)?;
+                    let word = if one.is_object() { &one["word"] } else { &one };
+                    let written = this
+                        .library
+                        .owner(template, "word")
+                        .get("word")
+                        .unwrap_or(template);
+                    let is_emptied =
+                        written.is_string() && written != word && (word.is_null() || word == "");
+                    (!is_emptied).then_some(one)
+                });
+                Some(words.into())
+            }
+            _ => self.fill(value, Place::Other.child(key), &at),
+        }
     }
 
     /// A list of elements. The scene after a dropped one starts where that would have.
@@ -264,7 +335,8 @@ impl<'a> Expansion<'a> {
         let mut list = Vec::new();
         let mut last_kept: Option<&Value> = None;
         let mut vacant = None;
-        let masks = super::masks::MaskIds::of(templates);
+        let library = self.library;
+        let masks = self.mask_ids(templates);
         for (index, template) in templates.iter().enumerate() {
             if self.must_stop() {
                 break;
@@ -272,14 +344,17 @@ impl<'a> Expansion<'a> {
             let start = list.len();
             self.repeated(template, &item(path, index), &mut list);
             if list.len() > start + 1 && piles::pile_up(container, &list[start..]) {
-                let pile = (item(path, index), template["id"].as_str().into());
+                let id = prefixed_id(template, self.id_prefix());
+                let pile = (item(path, index), id.as_deref().into());
                 // An outer repeat finds it in each of its copies.
                 if !self.links.piles.contains(&pile) {
                     self.links.piles.push(pile);
                 }
             }
             let dropped_time = self.dropped_time.take();
-            if template["type"] != "scene" || masks.contains(template) {
+            let is_mask =
+                || prefixed_id(template, self.id_prefix()).is_some_and(|id| masks.has(&id));
+            if !self.is_scene(template) || is_mask() {
                 continue;
             }
             for scene in &mut list[start..] {
@@ -293,12 +368,46 @@ impl<'a> Expansion<'a> {
                     last_kept = Some(template);
                 }
             }
-            if !last_kept.is_some_and(|kept| are_alternatives(kept, template)) {
+            if !last_kept.is_some_and(|kept| are_alternatives(library, kept, template)) {
                 vacant = dropped_time.or(vacant);
             }
         }
         masks.disable_unused(&mut list, &mut self.budget);
         list
+    }
+
+    fn is_scene(&self, element: &Value) -> bool {
+        self.library.owner(element, "type")["type"] == "scene"
+    }
+
+    /// The IDs that any layer of the elements of a list names as its mask.
+    fn mask_ids(&self, templates: &'a [Value]) -> MaskIds<'a> {
+        let mut ids = BTreeSet::new();
+        for template in templates {
+            for (depth, layer) in self.library.chain(template).enumerate() {
+                for mask in self
+                    .library
+                    .alternatives(layer, "mask")
+                    .filter_map(Value::as_str)
+                {
+                    // A definition's mask is none of its own elements, so it keeps its ID.
+                    let resolved = self
+                        .namespace
+                        .as_ref()
+                        .filter(|_| depth == 0)
+                        .and_then(|names| names.resolve(mask));
+                    ids.insert(resolved.map_or(Cow::Borrowed(mask), Cow::Owned));
+                }
+            }
+        }
+        MaskIds(ids)
+    }
+
+    /// The IDs of an element and of those in it.
+    fn ids(&self, element: &'a Value) -> Vec<Cow<'a, str>> {
+        let mut ids = Vec::new();
+        self.library.ids(element, self.id_prefix(), &mut ids);
+        ids
     }
 
     fn tagged(&mut self, mut object: Value, path: &str) -> Option<Value> {
@@ -326,21 +435,27 @@ impl<'a> Expansion<'a> {
                 true
             });
         }
-        let level = self.scope().level() + 1;
+        let level = self.level() + 1;
         let time = RepeatedTime {
+            element: path.to_owned(),
             path: member(path, "time"),
+            first_path: None,
             level,
             varies: false,
         };
         let outer_time = std::mem::replace(&mut self.repeated_time, time);
-        self.links.enclose(element, level);
+        let mut inner_ids = Vec::new();
+        self.library
+            .inner_ids(element, self.id_prefix(), &mut inner_ids);
+        self.links.enclose(inner_ids, level);
+        let is_scene = self.is_scene(element);
         let mut follows = false;
         self.each_copy(element, path, Role::Element, &mut |this, verdict| {
             this.repeated_time.varies = false;
             let start = list.len();
             this.element(element, path, verdict, list);
             let copy = &mut list[start..];
-            if element["type"] == "scene"
+            if is_scene
                 && verdict == Verdict::Kept
                 && let Some(Value::Object(scene)) = copy.first_mut()
             {
@@ -376,14 +491,15 @@ impl<'a> Expansion<'a> {
                     self.revise_warnings(earlier, &expanded);
                 }
                 self.push(expanded, path, list);
+                list.append(&mut self.variant_samples);
             }
             Verdict::Dropped(field) => {
-                self.dropped += element_count(element);
+                self.dropped += self.library.element_count(element);
                 let reason = || format!("of \"{field}\": {:.200}", element[field].to_string());
                 self.stubs(element, path, reason, list);
             }
             Verdict::NoItems => {
-                let ids = links::ids(element).into_iter().map(str::to_owned);
+                let ids = self.ids(element).into_iter().map(Cow::into_owned);
                 self.links.emptied.extend(ids);
                 let over = element["repeat"]["over"].as_str().unwrap_or_default();
                 let reason = || format!("the list {over:.200} of its repeat is empty");
@@ -400,14 +516,11 @@ impl<'a> Expansion<'a> {
         reason: impl Fn() -> String,
         list: &mut Vec<Value>,
     ) {
-        self.is_dropping = true;
-        let time = self
-            .fill(&element["time"], Place::Other, &member(path, "time"))
-            .filter(|time| !time.is_null());
-        self.is_dropping = false;
-        let zero = (element["type"] != "scene").then(|| json!(0));
+        let time = self.dropped_time(element, path);
+        let zero = (!self.is_scene(element)).then(|| json!(0));
         let mut shared_reason: Option<Rc<str>> = None;
-        for id in links::ids(element) {
+        for id in self.ids(element) {
+            let id = &*id;
             if self.must_stop() {
                 break;
             }
@@ -435,7 +548,7 @@ impl<'a> Expansion<'a> {
 }
 
 /// Whether two scenes of a template fill one place: they start together, or depend on one variable.
-fn are_alternatives(one: &Value, other: &Value) -> bool {
+fn are_alternatives(library: Library<'_>, one: &Value, other: &Value) -> bool {
     let subject = |scene: &Value| {
         ["if", "unless"]
             .iter()
@@ -444,7 +557,8 @@ fn are_alternatives(one: &Value, other: &Value) -> bool {
                 condition => condition.as_str().map(first_name).map(str::to_owned),
             })
     };
-    one["time"] == other["time"] || subject(one).is_some() && subject(one) == subject(other)
+    let [time, other_time] = [one, other].map(|scene| &library.owner(scene, "time")["time"]);
+    time == other_time || subject(one).is_some() && subject(one) == subject(other)
 }
 
 /// The first variable or `alias.field` in a condition.
@@ -470,10 +584,4 @@ fn start_at(scene: &mut Value, time: Value, path: &str) {
             motion["time"] = json!(start + own);
         }
     }
-}
-
-/// An element and those in it.
-fn element_count(element: &Value) -> usize {
-    let children = element["elements"].as_array().into_iter().flatten();
-    1 + children.map(element_count).sum::<usize>()
 }

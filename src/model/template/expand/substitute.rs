@@ -7,14 +7,15 @@ use serde_json::{Map, Value};
 
 use super::Expansion;
 use super::copies::{DIRECTIVES, Role};
+use super::layers::Layered;
 use crate::composition::{ViolationCode, member};
 use crate::template::budget::ENTRY_BYTES;
-use crate::template::expression::{Item, Type, printed};
+use crate::template::expression::{Input, Item, Type, printed};
 use crate::template::notation::Written;
 use crate::template::origins::ValuePath;
 use crate::template::placeholders::{Part, Place, parts, parts_with_signs};
 use crate::template::record::Datum;
-use crate::template::scope::{Binder, Binding};
+use crate::template::scope::{Binder, Binding, Scope};
 use crate::template::slips;
 use crate::template::variables::{Kind, Variable};
 
@@ -25,12 +26,13 @@ const MAX_CHECKED_BYTES: usize = 2 << 20;
 /// combined several.
 pub(in crate::template) type Filled = BTreeMap<String, Option<ValuePath>>;
 
-/// A variable, or a field of a repeat's item.
+/// A variable, a parameter, or a field of a repeat's item.
 pub(super) struct Declared<'a> {
     pub(super) variable: &'a Variable,
     pub(super) value: &'a Datum,
-    /// The repeat's level, or 0.
+    /// The level of the repeat that it varies with, or 0.
     level: usize,
+    is_parameter: bool,
 }
 
 impl<'a> Expansion<'a> {
@@ -43,15 +45,31 @@ impl<'a> Expansion<'a> {
     where
         'a: 'b,
     {
+        let scope = Scope {
+            variables: &self.values.variables,
+            innermost: bindings,
+        };
         let Some((alias, field)) = name.split_once('.') else {
+            if let Some(parameter) = scope.parameter(name) {
+                return Some(Declared {
+                    variable: parameter.variable,
+                    value: parameter.value,
+                    level: parameter.argument.provenance.level,
+                    is_parameter: true,
+                });
+            }
+            if scope.is_in_definition() {
+                scope.variable(name)?;
+            }
             let (variable, value) = self.values.get(name)?;
             return Some(Declared {
                 variable,
                 value,
                 level: 0,
+                is_parameter: false,
             });
         };
-        let binding = bindings?.chain().find(|binding| binding.name == alias)?;
+        let binding = scope.get(alias)?;
         let (Binder::Repeat(_), Type::Item(fields)) = (&binding.binder, &binding.bound.ty) else {
             return None;
         };
@@ -63,6 +81,7 @@ impl<'a> Expansion<'a> {
             variable,
             value,
             level: binding.bound.provenance.level,
+            is_parameter: false,
         })
     }
 
@@ -71,11 +90,12 @@ impl<'a> Expansion<'a> {
         let Some(declared) = self.declared(name, self.bindings.as_deref()) else {
             return match &self.scope().get(name)?.binder {
                 Binder::Let { renamed } => renamed.clone(),
-                Binder::Repeat(_) => None,
+                Binder::Repeat(_) | Binder::Canvas | Binder::Use(_) => None,
             };
         };
         let name = declared.variable.name.clone();
         Some(match declared.level {
+            _ if declared.is_parameter => ValuePath::Parameter(name),
             0 => ValuePath::Variable(name),
             level => ValuePath::Field { level, name },
         })
@@ -93,6 +113,10 @@ impl<'a> Expansion<'a> {
         };
         match value {
             ValuePath::Variable(name) => is_blank(name),
+            ValuePath::Parameter(name) => {
+                let parameter = self.scope().parameter(name);
+                parameter.is_some_and(|parameter| parameter.argument.is_blank_required)
+            }
             ValuePath::Field { level, name } => {
                 let mut bound = bindings.into_iter().flat_map(Binding::chain);
                 bound.any(|binding| {
@@ -146,7 +170,13 @@ impl<'a> Expansion<'a> {
                 }
                 Value::Array(array)
             }
-            Value::Object(fields) => self.fill_object(fields, place, path, role),
+            Value::Object(fields) => {
+                let takes_layers = role.is_some_and(|role| role != Role::Group);
+                match takes_layers.then(|| self.layered(value, path)).flatten() {
+                    Some(item) => self.fill_layered(&item, place),
+                    None => self.fill_object(fields, place, path, role),
+                }
+            }
             other => {
                 self.size.1 += other.as_str().map_or(0, str::len);
                 self.budget.copy(other)?
@@ -177,6 +207,19 @@ impl<'a> Expansion<'a> {
         Value::Object(object)
     }
 
+    fn fill_layered(&mut self, item: &Layered<'a, '_>, place: Place) -> Value {
+        // It may get a tag.
+        let mut object = self
+            .budget
+            .object(item.field_count() + 1)
+            .unwrap_or_default();
+        self.each_field(item, |this, key, value, owner| {
+            object.extend(this.fill_field(key, value, place, owner));
+        });
+        self.check_replaced(item, place, None);
+        Value::Object(object)
+    }
+
     fn fill_field(
         &mut self,
         key: &str,
@@ -187,7 +230,10 @@ impl<'a> Expansion<'a> {
         self.size.1 += key.len();
         self.budget.spend(key.len());
         let path = member(path, key);
-        let value = self.fill(value, place.child(key), &path);
+        let mut value = self.fill(value, place.child(key), &path);
+        if let Some(value) = value.as_mut().filter(|_| place == Place::Other) {
+            self.qualify_ids(key, value);
+        }
         if place == Place::Pronunciations && key.contains("{{") && !self.must_stop() {
             let phrase = self.substitute(key, Place::Text, &path)?;
             return Some((phrase.as_str()?.to_owned(), value?));
@@ -195,14 +241,20 @@ impl<'a> Expansion<'a> {
         Some((key.to_owned(), value?))
     }
 
-    fn substitute(&mut self, template: &str, mut place: Place, path: &str) -> Option<Value> {
+    pub(super) fn substitute(
+        &mut self,
+        template: &str,
+        mut place: Place,
+        path: &str,
+    ) -> Option<Value> {
         let literal = template.split("{{").next().unwrap_or_default();
-        let collects_drawn =
-            self.keeps_all && slips::DRAWN.iter().any(|field| path.ends_with(field));
+        let collects_drawn = self.keeps_all
+            && self.reads.is_none()
+            && slips::DRAWN.iter().any(|field| path.ends_with(field));
         let mut is_recorded = self.keeps_all || self.filled.contains_key(path);
         let bindings = self.bindings.clone();
         let mut text = String::new();
-        let is_qr = place == Place::Text && path.ends_with(".qr");
+        let is_qr = place == Place::Text && path.ends_with(".qr") && self.reads.is_none();
         let mut literals = String::new();
         let signs = LazyCell::new(|| {
             Vec::from_iter(parts_with_signs(template).map(|(_, sign)| sign.is_some()))
@@ -240,6 +292,7 @@ impl<'a> Expansion<'a> {
                             variable, value, ..
                         } = declared;
                         level = declared.level;
+                        self.note_declared(name, is_whole);
                         let default = variable.default.as_ref().filter(|_| {
                             matches!(variable.kind, Kind::Url) && value.is_empty_text()
                         });
@@ -248,6 +301,9 @@ impl<'a> Expansion<'a> {
                         self.check_whitespace_control(template, name, path)?;
                         computed = self.compute(name, path)?;
                         level = computed.provenance.level;
+                        if let Some(reads) = &mut self.reads {
+                            reads.include(computed.provenance.clone(), is_whole);
+                        }
                         source = computed.provenance.source;
                         if let Datum::Number(number, _) = &computed.value
                             && !(is_whole && place.takes_type())
@@ -307,9 +363,32 @@ impl<'a> Expansion<'a> {
         Some(text.into())
     }
 
+    /// Adds a variable, a parameter or `alias.field` to the `reads` that are being collected.
+    fn note_declared(&mut self, name: &str, is_only: bool) {
+        if self.reads.is_none() {
+            return;
+        }
+        let input = match name.split_once('.') {
+            Some((owner, name)) => Input::Field {
+                owner: owner.to_owned(),
+                name: name.to_owned(),
+            },
+            None if self.scope().parameter(name).is_some() => Input::Parameter(name.to_owned()),
+            None => Input::Variable(name.to_owned()),
+        };
+        let provenance = self.provenance_of(&input).unwrap_or_default();
+        if let Some(reads) = &mut self.reads {
+            reads.include(provenance, is_only);
+        }
+    }
+
     pub(super) fn record(&mut self, path: &str, source: Option<ValuePath>) {
         let source_bytes = match &source {
-            Some(ValuePath::Variable(name) | ValuePath::Field { name, .. }) => name.len(),
+            Some(
+                ValuePath::Variable(name)
+                | ValuePath::Parameter(name)
+                | ValuePath::Field { name, .. },
+            ) => name.len(),
             None => 0,
         };
         self.budget.spend(ENTRY_BYTES + path.len() + source_bytes);

@@ -185,7 +185,13 @@ impl<'a> Checker<'a> {
     }
 
     pub(super) fn variable(&mut self, name: &str) -> Checked<'a> {
-        if let Some(variable) = self.scope.variables.get(name) {
+        if let Some(parameter) = self.scope.parameter(name) {
+            self.inputs.insert(Input::Parameter(name.to_owned()));
+            let ty = Type::of(&parameter.variable.kind);
+            let parameters = root(slot_name(parameter.binding.slot));
+            return Ok(Typed::new(subscript(parameters, self.key(name, &ty)), ty));
+        }
+        if let Some(variable) = self.scope.variable(name) {
             self.inputs.insert(Input::Variable(name.to_owned()));
             let ty = Type::of(&variable.kind);
             return Ok(Typed::new(subscript(root(VALUES), self.key(name, &ty)), ty));
@@ -244,7 +250,7 @@ impl<'a> Checker<'a> {
 
     fn loop_field(&mut self, name: &str) -> Checked<'a> {
         let code = ViolationCode::UnknownReference;
-        if self.scope.level() == 0 {
+        if self.scope.aliases().next().is_none() {
             return Err(violation(
                 "",
                 code,
@@ -411,7 +417,7 @@ impl<'a> Checker<'a> {
             operands.push(next.expr);
         }
         // A string may be a `date` value, or a date or duration in text.
-        if first.ty.is_string() && (!allows_null || self.scope.variables.has_dates()) {
+        if first.ty.is_string() && (!allows_null || self.scope.has_dates()) {
             operands.insert(0, constant(symbols.join(" ")));
             let arguments = operands.into_iter().map(CallArg::Pos).collect();
             return Ok(Typed::new(

@@ -14,7 +14,7 @@ use super::records::Items;
 use super::row_values::RowValues;
 use crate::template::notation::{Written, denoised};
 use crate::template::record::{Datum, Record};
-use crate::template::scope::{Binding, Loop, MAX_LETS, MAX_REPEAT_LEVELS};
+use crate::template::scope::{Binding, Loop, MAX_BINDINGS};
 use crate::template::variables::{Kind, Variable};
 
 pub(super) const VALUES: &str = "values";
@@ -33,7 +33,7 @@ pub(in crate::template) struct Context {
 
 /// The name of the binding at `slot` in a checked expression, which borrows no source text.
 pub(super) fn slot_name(slot: usize) -> &'static str {
-    static NAMES: LazyLock<[String; MAX_LETS + MAX_REPEAT_LEVELS]> =
+    static NAMES: LazyLock<[String; MAX_BINDINGS]> =
         LazyLock::new(|| std::array::from_fn(|slot| slot.to_string()));
     &NAMES[slot]
 }

@@ -90,6 +90,7 @@ fn environment(fuel: u64) -> Environment<'static> {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Input {
     Variable(String),
+    Parameter(String),
     /// A field of the item that a binding holds.
     Field {
         owner: String,
@@ -166,10 +167,12 @@ pub(super) enum Purpose {
 impl Expression {
     pub(super) fn compile(source: &str, scope: Scope<'_>) -> Result<Self, Violation> {
         let mut checker = Checker::new(scope);
-        let checked = match scope.variables.get(source) {
-            // Its name may be a word of Jinja.
-            Some(_) => checker.variable(source)?,
-            None => checker.check(&parse(source)?)?,
+        // Its name may be a word of Jinja.
+        let is_declared = scope.variable(source).is_some() || scope.parameter(source).is_some();
+        let checked = if is_declared {
+            checker.variable(source)?
+        } else {
+            checker.check(&parse(source)?)?
         };
         Ok(Self::generate(checker, checked))
     }

@@ -27,6 +27,15 @@ pub(in crate::template) struct Item {
 }
 
 impl Item {
+    /// A record that is in no list.
+    pub(in crate::template) fn of(record: Arc<Record>) -> Self {
+        Self {
+            record,
+            list_path: Arc::default(),
+            index: 0,
+        }
+    }
+
     /// Such as `values.rows[2].cells[0]`.
     pub(in crate::template) fn path(&self) -> String {
         item(&self.list_path, self.index)

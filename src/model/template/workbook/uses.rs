@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use minijinja::machinery::ast::{BinOpKind, CallArg, Expr, Filter, UnaryOpKind};
 use serde_json::Value;
 
+use crate::template::components::MAX_NESTING;
 use crate::template::placeholders::{Part, parts, unbraced};
 use crate::template::slips::DRAWN;
 use crate::template::{definitions, expression};
@@ -31,7 +32,15 @@ pub(super) struct Uses(BTreeMap<String, BTreeSet<Use>>);
 impl Uses {
     pub(super) fn of_template(template: &Value) -> Self {
         let mut uses = Self::default();
-        uses.visit(template, Use::Other);
+        // Each round passes the uses of parameters on through one more level of definitions.
+        let rounds = if template["define"].is_null() {
+            1
+        } else {
+            1 + MAX_NESTING
+        };
+        for _ in 0..rounds {
+            uses.visit(template, Use::Other);
+        }
         uses
     }
 
@@ -66,6 +75,14 @@ impl Uses {
             match (key.as_str(), field) {
                 ("if" | "unless", Value::String(source)) => self.visit_source(source, Use::Other),
                 ("let" | "repeat", _) => {}
+                ("values", Value::Object(values)) => {
+                    for (parameter, value) in values {
+                        let uses = self.0.get(parameter).cloned().unwrap_or_default();
+                        for role in uses.into_iter().chain([Use::Other]) {
+                            self.visit(value, role);
+                        }
+                    }
+                }
                 _ if DRAWN.contains(&key.as_str()) => self.visit(field, Use::Drawn),
                 _ => self.visit(field, Use::Other),
             }

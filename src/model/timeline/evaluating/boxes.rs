@@ -30,6 +30,12 @@ pub struct FrameLayout {
 pub struct ElementSpan {
     /// Path in the request, such as `elements[0].elements[2]`. The copies of a repeated element share it.
     pub path: String,
+    /// For an element that is written in a definition: the path of the outermost use.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used_at: Option<String>,
+    /// The paths of its kept variants, in the order in which they apply.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub variants: Vec<String>,
     /// Start time in seconds.
     pub start: f64,
     /// End time in seconds.
@@ -41,6 +47,9 @@ pub struct ElementSpan {
 pub struct ElementBox {
     /// Path in the request.
     pub path: String,
+    /// For an element that is written in a definition: the path of the outermost use.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used_at: Option<String>,
     /// The corners of what it draws, in canvas pixels: x and y of its top left, top right, bottom right and bottom left.
     pub corners: [f64; 8],
     /// Its `x` and `y`, in pixels.
@@ -86,6 +95,8 @@ impl Timeline {
             if let Some((start, end)) = self.span(element) {
                 spans.push(ElementSpan {
                     path: element.path().to_owned(),
+                    used_at: None,
+                    variants: Vec::new(),
                     start: start.as_f64(),
                     end: end.as_f64(),
                 });
@@ -136,6 +147,7 @@ impl Timeline {
             if corners.iter().chain(&axes).all(|value| value.is_finite()) {
                 boxes.push(ElementBox {
                     path: element.path().to_owned(),
+                    used_at: None,
                     corners,
                     position: [x, y],
                     container: [width, height],
