@@ -30,6 +30,7 @@ import sources
 import speech
 import templates
 import text_motions
+import uses
 import voices
 import window
 from rows import EXTRA_ROWS, ROWS, Row
@@ -101,6 +102,7 @@ def main() -> None:
         raise SystemExit(0 if cache.measure(arguments.binary, arguments.media, arguments.seconds) else 1)
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
     single["window"] = window.measure
+    single["uses"] = uses.measure
     single["denoise"] = denoise.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     groups |= {**text_motions.GROUPS, **outliers.GROUPS, **personal.GROUPS, "people": people.measure}

@@ -2,6 +2,7 @@
 //! the number of random templates. It is a program of its own because it replaces the allocator.
 #![cfg(test)]
 
+mod components;
 mod request;
 mod stressors;
 
