@@ -364,7 +364,7 @@ async fn the_template_tutorial_runs_when_pasted() -> Result<()> {
     for name in ["dock.mp4", "videos/fern.mp4", "videos/sol.mp4"] {
         let found = probe::probe(&turn.bench.file(name)).await?;
         let duration = probe::seconds(&found["format"]["duration"])?;
-        ensure!((duration - 2.0).abs() < 0.01, "{name} lasts {duration} s");
+        ensure!((duration - 3.0).abs() < 0.01, "{name} lasts {duration} s");
     }
     Ok(())
 }
