@@ -54,6 +54,7 @@ pub(super) fn sides(contour: &[[f64; 2]]) -> impl Iterator<Item = ([f64; 2], [f6
 pub(super) fn united(mut figures: Vec<Vec<Contour>>) -> Vec<Contour> {
     /// The pixels by which each figure is widened at both ends, so that rounding does not part those that only abut.
     const OVERLAP: f64 = 0.04;
+    const BATCH: usize = 12;
     let are_several = figures.len() > 1;
     for contours in figures.iter_mut().filter(|_| are_several) {
         // TrueType and CFF contours run in opposite directions, and would cancel.
@@ -72,9 +73,17 @@ pub(super) fn united(mut figures: Vec<Vec<Contour>>) -> Vec<Contour> {
             }
         }
     }
-    let contours: Vec<Contour> = figures.into_iter().flatten().collect();
-    let shapes = contours.simplify_shape(FillRule::NonZero);
-    shapes.into_iter().flatten().collect()
+    // In rounds, each of which removes inner edges: letters on one pile cross a quadratic number of times.
+    loop {
+        let batches = figures.chunks(BATCH).map(|batch| {
+            let shapes = batch.concat().simplify_shape(FillRule::NonZero);
+            shapes.into_iter().flatten().collect()
+        });
+        figures = batches.collect();
+        if figures.len() <= 1 {
+            return figures.pop().unwrap_or_default();
+        }
+    }
 }
 
 /// Polygons whose winding number is not 0 exactly within `radius` of `contours`. It has one sign everywhere.
@@ -167,6 +176,8 @@ mod tests {
             let figures = vec![vec![square(0.0, 0.0)], vec![other]];
             assert_eq!(united(figures.clone()).len(), edges, "{figures:?}");
         }
+        let chain = (0..150).map(|n| vec![square(3.0 * f64::from(n), f64::from(n % 2))]);
+        assert_eq!(united(chain.collect()).len(), 1);
         let parts = united(vec![vec![square(0.0, 0.0), square(2.0, 2.0)]]);
         assert_eq!((parts.len(), parts[0].len()), (1, 8));
     }
