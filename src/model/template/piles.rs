@@ -109,7 +109,7 @@ mod tests {
         let growing = json!([{"time": 0, "start": slice["start"], "end": slice["start"]},
             {"time": 1, "start": slice["start"], "end": slice["end"]}]);
         let text = |field: &str, value: &str| json!({"type": "text", "text": "a", "duration": 1, field: value});
-        let scene = |child: Value, color: Option<&str>| json!({"type": "scene", "time": 0, "background_color": color, "elements": [block(&child)]});
+        let boxed = |child: Value, color: Option<&str>| json!({"type": "box", "background_color": color, "elements": [block(&child)]});
         for (element, expected) in [
             (block(&json!({"trim": slice})), false),
             (block(&json!({"trim_keyframes": growing})), false),
@@ -124,9 +124,15 @@ mod tests {
                 text("text_align", "{{ 'left' if item.n else 'right' }}"),
                 false,
             ),
-            (scene(json!({"x": size}), None), false),
-            (scene(json!({"x": size}), Some("red")), true),
-            (scene(json!({"width": size}), None), true),
+            (
+                boxed(json!({"position": "absolute", "x": size}), None),
+                false,
+            ),
+            (
+                boxed(json!({"position": "absolute", "x": size}), Some("red")),
+                true,
+            ),
+            (boxed(json!({"width": size}), None), true),
             (block(&json!({"width": size, "height": 20})), true),
             (block(&json!({"aspect_ratio": 1})), true),
             (block(&json!({"duration": size})), true),

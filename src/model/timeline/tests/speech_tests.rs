@@ -270,7 +270,7 @@ fn mistakes_name_their_field() {
         ),
         (
             json!({}),
-            json!({"text": "a", "language": "jp"}),
+            json!({"text": "a", "duration": 1, "language": "jp"}),
             "[1].language",
         ),
         (
