@@ -138,6 +138,7 @@ fn shift(change: &Change, area: PixelRect) -> Option<Shift> {
     };
     let Change {
         progress,
+        speed,
         clock,
         duration,
         ..
@@ -146,6 +147,7 @@ fn shift(change: &Change, area: PixelRect) -> Option<Shift> {
     Some(shift(
         &Moment {
             progress,
+            speed,
             edges,
             clock,
             duration,
@@ -159,6 +161,7 @@ pub(super) fn mixed(change: &Change, area: PixelRect) -> Option<Mixed> {
     let part = &change.part;
     let moment = Moment {
         progress: change.progress,
+        speed: change.speed,
         clock: change.clock,
         duration: change.duration,
         edges: [part.x, part.y, part.x + part.width, part.y + part.height],

@@ -39,6 +39,8 @@ pub enum Mixing {
 pub struct Moment {
     /// 0 is A alone, 1 B.
     pub progress: f64,
+    /// Progress per second, if a requested easing has shaped the progress. That replaces the transition's own curve.
+    pub speed: Option<f64>,
     /// Left, top, right and bottom of the part of the canvas that changes.
     pub edges: [f64; 4],
     /// The time since its start, and its seed.
@@ -48,14 +50,22 @@ pub struct Moment {
 }
 
 impl Moment {
+    /// The progress along the transition's own Bézier curve, unless an easing replaces that.
+    pub(crate) fn along(&self, curve: [f64; 4]) -> f64 {
+        match self.speed {
+            Some(_) => self.progress,
+            None => bezier(curve, self.progress),
+        }
+    }
+
     /// The progress with CSS's `ease-in-out`.
     pub(crate) fn eased(&self) -> f64 {
-        bezier([0.42, 0.0, 0.58, 1.0], self.progress)
+        self.along([0.42, 0.0, 0.58, 1.0])
     }
 
     /// The progress with a steeper easing, for what moves in space.
     pub(crate) fn emphasised(&self) -> f64 {
-        bezier([0.65, 0.0, 0.35, 1.0], self.progress)
+        self.along([0.65, 0.0, 0.35, 1.0])
     }
 
     pub(crate) fn size(&self) -> [f64; 2] {

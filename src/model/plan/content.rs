@@ -199,6 +199,7 @@ pub(super) fn styled_texts(timeline: &Timeline) -> impl Iterator<Item = (&TextSt
 fn take_seed(transition: &mut Change) -> Option<Vec<u8>> {
     let Change {
         progress,
+        speed,
         clock,
         duration,
         part,
@@ -211,6 +212,7 @@ fn take_seed(transition: &mut Change) -> Option<Vec<u8>> {
     let edges = [part.x, part.y, part.x + part.width, part.y + part.height];
     encoded(&filter(&Moment {
         progress,
+        speed,
         edges,
         clock,
         duration,

@@ -84,6 +84,8 @@ pub struct Change {
     pub transition: &'static Transition,
     /// 0 is the first one alone, 1 the second.
     pub progress: f64,
+    /// Progress per second, if a requested easing has shaped the progress.
+    pub speed: Option<f64>,
     /// The time since it started, and its seed.
     pub clock: Clock,
     /// Its length in seconds.

@@ -87,7 +87,7 @@ pub(crate) fn glitch_memories(moment: &Moment) -> Filter {
     let ticks = (moment.duration * RATE).max(1.0);
     let stepped =
         (moment.clock.cycles(RATE).0 as f64 / (ticks - 1.0 - 1e-9).ceil().max(1.0)).min(1.0);
-    let progress = if ticks < 4.0 {
+    let progress = if ticks < 4.0 || moment.speed.is_some() {
         moment.progress
     } else {
         stepped

@@ -43,18 +43,21 @@ pub(crate) fn slide(moment: &Moment, direction: [i32; 2]) -> Shift {
 }
 
 pub(crate) fn whip(moment: &Moment, direction: [i32; 2]) -> Shift {
-    let eased = |progress: f64| bezier([0.8, 0.0, 0.2, 1.0], progress.clamp(0.0, 1.0));
+    const CURVE: [f64; 4] = [0.8, 0.0, 0.2, 1.0];
+    let eased = |progress: f64| bezier(CURVE, progress.clamp(0.0, 1.0));
     // The blur is zero at both ends, however short the transition is.
-    let half = (SHUTTER / 2.0 / moment.duration)
-        .min(moment.progress)
-        .min(1.0 - moment.progress);
-    let exposed = eased(moment.progress + half) - eased(moment.progress - half);
+    let to_end = moment.progress.min(1.0 - moment.progress);
+    let half = (SHUTTER / 2.0 / moment.duration).min(to_end);
+    let exposed = match moment.speed {
+        Some(speed) => (speed.abs() * SHUTTER).min(2.0 * to_end),
+        None => eased(moment.progress + half) - eased(moment.progress - half),
+    };
     let blur = [0, 1].map(|axis| {
         f64::from(direction[axis].abs()) * moment.size()[axis] * exposed / 12_f64.sqrt()
     });
     Shift {
         blur,
-        ..at(moment, direction, eased(moment.progress))
+        ..at(moment, direction, moment.along(CURVE))
     }
 }
 

@@ -10,7 +10,7 @@ use super::text_defaults::InheritedStyle;
 use super::{CustomAnimations, Dialect, Gradient, Group, RelativeEnd, TimeWindow};
 use super::{Element, Elements, Z_INDEX};
 use crate::composition::fields::adapters::{Anything, Array, Synonym};
-use crate::composition::fields::animated::{Relative, SecondsOr};
+use crate::composition::fields::animated::{Curves, Relative, SecondsOr};
 use crate::composition::fields::graphics::Gradients;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Labels, Limited, List, Nested};
@@ -21,7 +21,7 @@ use crate::composition::fields::spelled::{
     COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, WebhookUrl,
 };
 use crate::composition::time::{FrameRate, MediaTime};
-use crate::composition::{Allowed, Rgba};
+use crate::composition::{Allowed, Curve, Rgba};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
 
 pub(super) const ALLOW: Array<Choice<Allowed>> = Array {
@@ -180,6 +180,9 @@ object! {
         /// `true` plays footage on beyond the elements' ends; `false` holds their edge frames. By default, clips play on and
         /// scenes hold.
         handles: bool, optional = Bool;
+        /// Easing curve: a name, or Bézier control points `[x1, y1, x2, y2]`. It replaces the type's own curve, and the mix
+        /// stays between the two elements.
+        easing: Curve, optional = Curves;
     }
 }
 

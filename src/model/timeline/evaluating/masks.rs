@@ -45,6 +45,7 @@ pub(crate) fn placed(
     let change = Change {
         transition: mode.transition(),
         progress: 0.0,
+        speed: None,
         clock: Clock {
             time: (0, 1),
             seed: 0,

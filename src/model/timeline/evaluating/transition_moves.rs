@@ -111,8 +111,10 @@ impl Timeline {
         let (width, height) = self.canvas_at(from, Some(at));
         // Without the parent's overflow, which may depend on the pose that is asked for.
         let part = self.part_of(passage, [0.0, 0.0, width, height], at)?;
+        let (progress, speed) = self.eased_mix(passage, progress);
         let moment = |edges| Moment {
             progress,
+            speed,
             edges,
             clock: Clock {
                 time: (0, 1),

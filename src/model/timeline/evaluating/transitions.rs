@@ -103,6 +103,19 @@ impl Timeline {
             .get(passage.transition)
     }
 
+    /// [`Change::progress`] and [`Change::speed`] after a fraction of a transition's time.
+    pub(crate) fn eased_mix(&self, passage: &Passage, elapsed: f64) -> (f64, Option<f64>) {
+        /// The speed is the mean within this fraction before and after.
+        const STEP: f64 = 1.0 / 256.0;
+        let Some(easing) = self.transition_of(passage).and_then(|asked| asked.easing) else {
+            return (elapsed, None);
+        };
+        let mix = |elapsed: f64| easing.apply(elapsed).clamp(0.0, 1.0);
+        let seconds = 2.0 * STEP * self.time_of(passage.frames.count()).as_f64();
+        let speed = (mix(elapsed + STEP) - mix(elapsed - STEP)) / seconds;
+        (mix(elapsed), Some(speed))
+    }
+
     /// The stacking order of a transition within its list.
     pub(crate) fn order_of(&self, passage: &Passage) -> Option<Order> {
         let order = |index: usize| self.order(self.composition.elements.get(index)?);
@@ -160,9 +173,11 @@ impl Timeline {
         };
         let seconds =
             |frames: u64| MediaTime::of_frame(FrameIndex(frames), self.composition.frame_rate);
+        let (progress, speed) = self.eased_mix(passage, passage.progress(frame));
         let change = Change {
             transition: asked.kind,
-            progress: passage.progress(frame),
+            progress,
+            speed,
             clock: Clock {
                 time: seconds(frame.0 - passage.frames.start).ratio().into_raw(),
                 seed: looks::seed(from, &to.common().identity, asked.kind.name),
