@@ -90,7 +90,7 @@ async fn the_documents_and_capabilities_need_nobody_else() {
             "mp4", "webm", "mov", "gif", "png", "jpg", "mp3", "m4a", "wav"
         ])
     );
-    for (kind, count) in [("effects", 47), ("motions", 43), ("transitions", 44)] {
+    for (kind, count) in [("effects", 47), ("motions", 43), ("transitions", 45)] {
         let supported = capabilities[kind]["supported"].as_array().expect("a list");
         assert_eq!(supported.len(), count, "{kind}");
         assert_eq!(capabilities[kind]["unsupported"], serde_json::json!([]));

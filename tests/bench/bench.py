@@ -15,6 +15,7 @@ import host
 import jobs
 import late
 import layout
+import morph
 import outliers
 import peers
 import people
@@ -104,6 +105,7 @@ def main() -> None:
     single["window"] = window.measure
     single["uses"] = uses.measure
     single["denoise"] = denoise.measure
+    single["morph"] = morph.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     groups |= {**text_motions.GROUPS, **outliers.GROUPS, **personal.GROUPS, "people": people.measure}
     if only and set(only) <= set(groups):

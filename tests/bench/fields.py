@@ -52,7 +52,8 @@ def cases(capabilities: Json) -> Iterator[tuple[str, Json]]:
     for name, field in fields.items():
         yield name, canvas(video(**field), duration=HISTORY_SECONDS.get(name, SECONDS), background_color="#806040")
     for name in sorted(set(names("transitions")) - {"cut"}):
-        clips = video(id="a", duration=SECONDS), video("1080b.mp4", id="b", time=0.01)
+        paired = {"morph_name": "clip"}
+        clips = video(id="a", duration=SECONDS, **paired), video("1080b.mp4", id="b", time=0.01, **paired)
         transition = {"type": name, "duration": SECONDS, "from_id": "a", "to_id": "b"}
         yield f"transition:{name}", canvas(*clips, duration=SECONDS, transitions=[transition])
     caption = "A long caption fills three lines of the screen, and each of its words is animated " * 2

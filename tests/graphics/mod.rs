@@ -10,6 +10,7 @@ mod frames;
 mod frosted;
 mod keyframed;
 mod masks;
+mod morphs;
 mod motion_blur;
 mod outlines;
 mod overflow;

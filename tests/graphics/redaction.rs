@@ -19,7 +19,7 @@ fn canvas(elements: &[Value], transitions: &[Value]) -> Value {
 /// A white marker that moves along the middle row of a black video; along the middle column if `index` is odd.
 fn clip(index: u32, size: u32) -> Value {
     json!({"type": "video", "id": format!("clip{index}"), "source_url": "http://a/dot.mp4", "fit": "fill",
-           "width": size, "height": size, "z_rotation": 90 * (index % 2)})
+           "width": size, "height": size, "z_rotation": 90 * (index % 2), "morph_name": "clip"})
 }
 
 /// A strip over the path of that marker, for as long as the clip lasts.
@@ -202,4 +202,88 @@ fn no_frame_shows_a_marker_under_a_cover_that_spans_its_clip() {
         }
     }
     assert!(2 * rendered > cases, "only {rendered} render");
+}
+
+/// The ways in which a cover can be with a clip that a morph would turn, move and resize.
+#[derive(Clone, Copy)]
+enum Arrangement {
+    InScene,
+    BothNamed,
+    AboveScene,
+    /// A filter that spans the cut.
+    Throughout,
+    InNamedBox,
+    /// The clip's size is a percentage, and the cover's is not.
+    InNamedScene,
+}
+
+fn morph(dice: &mut Dice, arrangement: Arrangement) -> Value {
+    let mut elements = Vec::new();
+    for index in 0..2 {
+        let size = if index == 0 { 70 } else { 48 };
+        let all = kinds();
+        let kinds = match arrangement {
+            Arrangement::Throughout => &all[..3],
+            _ => &all[..],
+        };
+        let mut cover = with(
+            cover(index, size, &pick(dice, kinds)),
+            &json!({"z_index": 1}),
+        );
+        let timing = json!({"in_point": dice.between(0.3, 1.0), "duration": "end"});
+        let mut video = with(clip(index, size), &timing);
+        let holder = json!({"morph_name": "holder", "width": size, "height": size, "x": 36 + 30 * index, "duration": "end"});
+        let inner = match arrangement {
+            Arrangement::InScene => json!([cover, video]),
+            Arrangement::BothNamed => json!([with(cover, &json!({"morph_name": "cover"})), video]),
+            Arrangement::AboveScene | Arrangement::Throughout => {
+                if matches!(arrangement, Arrangement::Throughout) {
+                    cover = with(cover, &json!({"time": 0, "duration": 1.2}));
+                }
+                elements.push(cover);
+                json!([video])
+            }
+            Arrangement::InNamedBox => {
+                cover["position"] = json!("absolute");
+                video["morph_name"] = pick(dice, &[Value::Null, json!("clip")]);
+                json!([with(
+                    holder,
+                    &json!({"type": "box", "elements": [cover, video]})
+                )])
+            }
+            Arrangement::InNamedScene => {
+                video = with(
+                    video,
+                    &json!({"morph_name": null, "width": "100%", "height": "100%"}),
+                );
+                cover = with(cover, &json!({"x": size / 2, "y": size / 2}));
+                json!([with(
+                    holder,
+                    &json!({"type": "scene", "elements": [cover, video]})
+                )])
+            }
+        };
+        elements.push(json!({"type": "scene", "duration": 0.6, "elements": inner}));
+    }
+    let easing = pick(dice, &["linear", "back_out", "cubic_in_out"]);
+    let transition = json!({"type": "morph", "duration": dice.between(0.4, 0.8), "easing": easing});
+    canvas(&elements, &[transition])
+}
+
+#[test]
+fn no_morph_moves_a_marker_from_under_its_cover() {
+    let cases = std::env::var("FRAMELANE_CASES").map_or(12, |cases| cases.parse().unwrap());
+    let arrangements = [
+        Arrangement::InScene,
+        Arrangement::BothNamed,
+        Arrangement::AboveScene,
+        Arrangement::Throughout,
+        Arrangement::InNamedBox,
+        Arrangement::InNamedScene,
+    ];
+    let mut dice = Dice::new(0x5eed_3027);
+    for arrangement in arrangements.into_iter().cycle().take(cases) {
+        let composition = morph(&mut dice, arrangement);
+        assert_eq!(leaks(&composition), Some(Vec::new()), "{composition}");
+    }
 }

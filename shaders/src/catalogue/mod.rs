@@ -73,7 +73,7 @@ mod tests {
                 .flat_map(|row| row.aliases.iter().copied().chain([row.name]))
                 .collect(),
         ];
-        assert_eq!(lists.each_ref().map(Vec::len), [12, 47, 43, 44, 34]);
+        assert_eq!(lists.each_ref().map(Vec::len), [12, 47, 43, 45, 34]);
         for list in lists {
             let distinct: BTreeSet<&str> = list.iter().copied().collect();
             assert_eq!(distinct.len(), list.len());

@@ -87,11 +87,19 @@ pub struct Face {
 
 row!(Transition in TRANSITIONS or MATTES);
 
+const MORPH: &str = "morph";
+
 impl Transition {
     /// Whether it has a visual effect.
     #[must_use]
     pub const fn is_rendered(&self) -> bool {
         self.mixing.is_some()
+    }
+
+    /// Whether it also moves the elements that have equal values of `morph_name`.
+    #[must_use]
+    pub fn is_morph(&self) -> bool {
+        self.name == MORPH
     }
 
     const fn new(name: &'static str, about: &'static str) -> Self {
@@ -213,5 +221,10 @@ pub static TRANSITIONS: &[Transition] = &[
         "Whip pan: a fast push downwards with motion blur.",
     )
     .shift(whip, [0, 1]),
+    Transition::new(
+        MORPH,
+        "Crossfade in which elements with the same morph_name glide from A to B.",
+    )
+    .mix(mixings::cross_dissolve),
     Transition::new("cut", "No visual transition: only the audio is crossfaded."),
 ];

@@ -70,6 +70,11 @@ impl Item {
                 json!([{"type": "video", "id": "clip", "source_url": url, "effects": [{"type": self.name}]}])
             }
             Row::Motion(row) => motion(row, proxy),
+            Row::Transition if self.name == "morph" => {
+                composition["transitions"] =
+                    json!([{"type": self.name, "duration": 1.2, "easing": "sine_in_out"}]);
+                morph(proxy)
+            }
             Row::Transition => {
                 composition["transitions"] =
                     json!([{"type": self.name, "duration": 1.2, "from_id": "a", "to_id": "b"}]);
@@ -86,6 +91,22 @@ impl Item {
         }
         composition
     }
+}
+
+/// The clip shrinks into a card, and its title moves beside that.
+fn morph(Proxy { url, size }: &Proxy) -> Value {
+    let side = size[0].min(size[1]);
+    json!([
+        {"type": "scene", "duration": 0.9, "elements": [
+            {"type": "text", "morph_name": "title", "text": "Morph", "duration": "end", "font_weight": 900,
+             "font_size": side / 4},
+            {"type": "video", "morph_name": "clip", "source_url": url, "duration": "end"}]},
+        {"type": "scene", "duration": 1.1, "elements": [
+            {"type": "text", "morph_name": "title", "text": "Morph", "duration": "end", "font_weight": 900,
+             "font_size": side / 9, "x": "75%", "y": "75%"},
+            {"type": "video", "morph_name": "clip", "source_url": url, "duration": "end", "in_point": 0.9, "x": "30%",
+             "y": "40%", "width": "40%", "height": "50%", "z_rotation": -6, "border_radius": side / 16}]},
+    ])
 }
 
 /// The clip as a card, and a title in character scope where the motion has one.

@@ -119,7 +119,7 @@ mod tests {
         ];
         assert_eq!(
             lists.map(|list| (list.supported.len(), list.unsupported.len())),
-            [(47, 0), (43, 0), (44, 0)]
+            [(47, 0), (43, 0), (45, 0)]
         );
         assert_eq!(capabilities.photosensitive_effects, ["strobe_light"]);
         let roles = ["fade", "zoom_in", "zoom_out", "ken_burns_in", "loop_orbit"]

@@ -241,7 +241,7 @@ warning_codes! {
             cause: "A factor in a percent field (`scale: 1.5`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`leading: 48`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";
         FieldWithoutEffect = "field_without_effect", Warning,
-            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is opaque, a luminance mask is black, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
+            cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is opaque, a luminance mask is black, a [morph](elements/scene.md#morph) has no pair or cannot move one, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
             remedy: "Change the field that the message names";
         LoudnessNotReached = "loudness_not_reached", Warning,
             cause: "The audio cannot reach [`encoding.loudness`](outputs.md#loudness)",

@@ -151,7 +151,7 @@ impl Place {
             "pronunciations" => Self::Pronunciations,
             "metadata" => Self::Metadata,
             "text" | "script" | "prefix" | "suffix" | "font_family" | "word" | "word_boost"
-            | "name" | "qr" | "voice" | "phrase" => Self::Text,
+            | "name" | "morph_name" | "qr" | "voice" | "phrase" => Self::Text,
             "output_filename" | "key" => Self::Name,
             "webhook_url" => Self::Webhook,
             "type" | "id" => Self::Fixed,
@@ -198,7 +198,7 @@ impl Place {
             ),
             Kind::Text { .. } | Kind::Date { .. } if self == Self::Other => Some(
                 "a text variable may only be in text, script, pronunciations, prefix, suffix, font_family, word, word_boost, name, \
-                 qr, voice, locale, metadata, file names and URLs: use a number, color or enum variable",
+                 morph_name, qr, voice, locale, metadata, file names and URLs: use a number, color or enum variable",
             ),
             _ => None,
         }

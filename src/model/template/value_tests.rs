@@ -42,6 +42,17 @@ fn a_voice_takes_a_text_variable() {
 }
 
 #[test]
+fn a_morph_name_takes_a_text_variable() {
+    let request = json!({"variables": {"team": {"type": "text", "default": ""}},
+        "elements": [{"type": "text", "text": "Hi", "duration": 1, "morph_name": "{{team}}"}]});
+    for team in ["Las Águilas / B", "12"] {
+        let expanded = expand(&request, &json!({"team": team})).unwrap();
+        assert_eq!(expanded["elements"][0]["morph_name"], team);
+    }
+    assert!(expand(&request, &json!({})).is_ok());
+}
+
+#[test]
 fn cells_are_read_by_their_whole_column() {
     for (text, name, expected) in [
         (

@@ -5,6 +5,7 @@ mod audio_chunks;
 mod edits;
 mod faults;
 mod fields;
+mod morphs;
 mod origins;
 mod personal;
 mod placement;

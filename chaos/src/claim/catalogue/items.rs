@@ -108,8 +108,14 @@ impl Sheet {
                 self.element(&text, tile)["motion"] = json!([timed]);
             }
             Kind::Transition => {
-                timed["from_id"] = self.element(first, tile)["id"].clone();
-                timed["to_id"] = self.element(second, tile)["id"].clone();
+                for (field, source, scale) in [("from_id", first, 100), ("to_id", second, 60)] {
+                    let element = self.element(source, tile);
+                    if item.name == "morph" {
+                        element["morph_name"] = json!("tile");
+                        element["scale"] = json!(scale);
+                    }
+                    timed[field] = element["id"].clone();
+                }
                 self.transitions.push(timed);
             }
         }

@@ -20,6 +20,7 @@ const SYNONYMS = new Map([
   ["remove_background", "cutout cut out person people matte"],
   ["cross_dissolve", "fade crossfade"],
   ["dip_to_black", "fade to black"],
+  ["morph", "magic move smart animate"],
   ["mosaic", "pixelate"],
   ["border_radius", "rounded corners circle"],
   ["z_rotation", "rotate angle"],

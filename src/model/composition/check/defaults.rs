@@ -1,6 +1,6 @@
 //! Defaults that depend on other fields or elements.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use serde_json::{Value, json};
@@ -9,6 +9,7 @@ use super::companions::{self, CAPTION_STROKE_WIDTH};
 use crate::composition::contract::text_defaults::InheritedStyle;
 use crate::composition::fields::object::{Part as _, read};
 use crate::composition::fields::report::{Report, element_at};
+use crate::composition::flex::Overflow;
 use crate::composition::locale::{has_case_rules, parse_locale};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::extending;
@@ -122,6 +123,24 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
     }
     super::caption_cuts::follow(composition);
     of_boxes(composition);
+    show_morphing_overflow(composition);
+}
+
+/// A morph moves elements out of their boxes.
+fn show_morphing_overflow(composition: &mut Composition) {
+    let named = composition.elements.iter();
+    let named = named.filter(|element| element.morph_name().is_some());
+    let around =
+        named.flat_map(|element| std::iter::once(element).chain(composition.ancestors(element)));
+    let unclipped = around.filter(|element| !element.asks_to_clip());
+    let unclipped = BTreeSet::from_iter(unclipped.map(|element| element.index));
+    for index in unclipped {
+        if let ElementKind::Scene(scene) = &mut composition.elements[index].kind
+            && let Some(flex) = &mut scene.flex
+        {
+            flex.overflow = Overflow::Visible;
+        }
+    }
 }
 
 /// Whether a scene or box differs from the `default` scene in nothing that needs a layer of its own.

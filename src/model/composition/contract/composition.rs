@@ -177,8 +177,8 @@ object! {
         /// `crossfade` fades the two elements' audio at equal power. Defaults to `crossfade` for the type `cut`,
         /// otherwise to `none`.
         audio: TransitionAudio, optional = Choice::<TransitionAudio>::NEW;
-        /// `true` plays footage on beyond the elements' ends; `false` holds their edge frames. By default, clips play on and
-        /// scenes hold.
+        /// `true` plays footage on beyond the elements' ends; `false` holds their edge frames. By default, clips play on, and
+        /// scenes hold except in a `morph`.
         handles: bool, optional = Bool;
         /// Easing curve: a name, or Bézier control points `[x1, y1, x2, y2]`. It replaces the type's own curve, and the mix
         /// stays between the two elements.
@@ -321,6 +321,11 @@ impl Composition {
 }
 
 impl Transition {
+    /// Its `handles`, or those that its type implies.
+    pub(crate) fn plays_on(&self) -> Option<bool> {
+        self.handles.or(self.kind.is_morph().then_some(true))
+    }
+
     pub(crate) fn crossfades(&self) -> bool {
         self.audio.map_or(!self.kind.is_rendered(), |audio| {
             audio == TransitionAudio::Crossfade

@@ -314,6 +314,12 @@ impl Element {
         self.visual()?.offset_path.as_deref()
     }
 
+    /// Its `morph_name`, unless it is disabled.
+    pub(crate) fn morph_name(&self) -> Option<&str> {
+        let name = self.visual()?.morph_name.as_deref();
+        name.filter(|_| self.is_visible())
+    }
+
     pub(crate) fn has_speed_ramp(&self) -> bool {
         self.common()
             .keyframes

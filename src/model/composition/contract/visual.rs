@@ -9,7 +9,7 @@ use super::motion_blur::Exposure;
 use super::names::MotionScope;
 use super::shape::{BLUR, OffsetRotate};
 use super::target::{MIDDLE, OrTarget};
-use crate::composition::fields::adapters::Replaceable;
+use crate::composition::fields::adapters::{Replaceable, Synonym};
 use crate::composition::fields::animated::Curves;
 use crate::composition::fields::names::Choice;
 use crate::composition::fields::nested::{Limited, List};
@@ -104,6 +104,9 @@ object! {
         /// Blurs the finished element beyond its box, as CSS `filter: blur()`: the Gaussian sigma in pixels, 0 to 500, or in
         /// viewport units.
         filter_blur: f64, or "0" = BLUR;
+        /// In a `morph` transition, it glides to the element with the same name in the other scene. Up to 255 characters; an
+        /// empty name pairs nothing.
+        morph_name: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
     } derived {
         /// Hosted dialect: `x` and `y` place the box's centre, and the anchor is only the pivot.
         is_centered: bool;

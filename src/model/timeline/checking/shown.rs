@@ -1,9 +1,13 @@
 //! How many pixels go into a frame, beside those of the canvas.
 
+use std::collections::BTreeMap;
+
+use framelane_types::FrameIndex;
+
 use crate::composition::Element;
 use crate::composition::time::MediaTime;
 use crate::timeline::Timeline;
-use crate::timeline::evaluating::layout;
+use crate::timeline::evaluating::{layout, morph};
 
 /// An element that can be seen.
 struct Shown {
@@ -19,7 +23,9 @@ impl Timeline {
     /// frames with a video count, because those with stills alone repeat and are drawn once.
     pub fn most_pixels_shown(&self) -> u64 {
         let elements = self.composition.elements.iter();
-        let shown: Vec<Shown> = elements.filter_map(|element| self.shown(element)).collect();
+        let morphed = self.morphed_areas();
+        let shown = |element: &Element| self.shown(element, morphed.get(&element.index).copied());
+        let shown: Vec<Shown> = elements.filter_map(shown).collect();
         // What is shown grows only where an element begins.
         let mut begins: Vec<MediaTime> = shown.iter().map(|one| one.from).collect();
         begins.sort();
@@ -34,7 +40,24 @@ impl Timeline {
         begins.into_iter().map(pixels_at).max().unwrap_or(0)
     }
 
-    fn shown(&self, element: &Element) -> Option<Shown> {
+    /// The largest area of the canvas that the ends of a morph give a box, by element index.
+    fn morphed_areas(&self) -> BTreeMap<usize, f64> {
+        let (width, height) = self.canvas();
+        let mut areas = BTreeMap::<usize, f64>::new();
+        for morph in &self.morphs {
+            let frames = morph.passage.frames;
+            for frame in [frames.start, frames.end.saturating_sub(1)] {
+                let moves = morph::moves(self, morph, FrameIndex(frame));
+                for (element, moved) in moves.into_iter().flatten() {
+                    let area = areas.entry(element).or_default();
+                    *area = area.max(moved.size.0 * moved.size.1).min(width * height);
+                }
+            }
+        }
+        areas
+    }
+
+    fn shown(&self, element: &Element, morphed_area: Option<f64>) -> Option<Shown> {
         let visual = element.visual()?;
         let is_static = !self.composition.overrides(element);
         let is_plain = element.scene().is_some_and(|scene| scene.is_plain);
@@ -49,17 +72,18 @@ impl Timeline {
             self.natural(element, self.tallest(element))?,
         );
         let is_off = layout::is_off_canvas(placement.size, &placement.transform, canvas);
-        if is_off && is_static && visual.motion.is_empty() {
+        if is_off && is_static && visual.motion.is_empty() && morphed_area.is_none() {
             return None;
         }
         let (width, height) = placement.size;
+        let area = (width * height).clamp(0.0, canvas.0 * canvas.1);
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             reason = "a part of the canvas, and no less than nothing"
         )]
-        let covered = ((width * height).clamp(0.0, canvas.0 * canvas.1)
-            * self.composition.render_scale.powi(2)) as u64;
+        let covered =
+            (area.max(morphed_area.unwrap_or(0.0)) * self.composition.render_scale.powi(2)) as u64;
         let source = self.source_of(element.index);
         let decoded = source.and_then(|(_, info)| {
             let video = info.video.as_ref()?;

@@ -11,6 +11,7 @@ use crate::output::Holds;
 use crate::timeline::Timeline;
 use crate::timeline::correcting::Correction;
 use crate::timeline::evaluating::motions::Moving;
+use crate::timeline::resolving::morphs;
 
 /// Seconds by which `duration` may exceed a clip: container durations include audio padding.
 const DURATION_TOLERANCE: f64 = 0.1;
@@ -81,6 +82,8 @@ impl Timeline {
         }
         if timed().count() == visible().count() {
             warnings.extend(self.gap_warnings(known));
+            let has_bounds = visible().all(|element| known[element.index].bounds);
+            warnings.extend(morphs::warnings(self, has_bounds));
             for (index, group) in self.composition.groups.iter().enumerate() {
                 let path = format!("groups[{index}].animations");
                 warnings.extend(self.missed_motions(

@@ -97,6 +97,7 @@ impl Timeline {
                 let (code, message) = match fate {
                     _ if moves && !known.time => return None,
                     Some(Fate::Hidden(_)) if self.is_only_followed(element) => return None,
+                    Some(Fate::OffCanvas) if self.is_morphed(element) => return None,
                     Some(Fate::OffCanvas) => {
                         let remedy = self.stack_remedy(element).unwrap_or("check x and y");
                         (

@@ -116,7 +116,12 @@ fn frame(layer: &Layer, sight: &Sight, wanted: f64, (width, height): (f64, f64))
 
 /// Makes a close-up of the layer of a nested scene, if `scale` pixels per unit would be magnified. Returns the part of its
 /// `content` that is then drawn, at the layer's `detail`.
-pub(crate) fn of_scene(layer: &mut Layer, content: Edges, scale: f64, view: View) -> Option<Edges> {
+pub(crate) fn of_scene(
+    layer: &mut Layer,
+    content: Edges,
+    scale: f64,
+    view: View<'_>,
+) -> Option<Edges> {
     if view.is_survey || !is_divisible(layer) {
         return None;
     }
@@ -150,7 +155,7 @@ impl Timeline {
         element: &Element,
         mut layer: Layer,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Layer {
         let source = self.source_of(element.index);
         // A matte needs the whole image, and a distortion hides the detail.

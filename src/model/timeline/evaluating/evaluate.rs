@@ -25,7 +25,7 @@ use crate::timeline::{Source, Timeline};
 
 impl Timeline {
     /// An element's layer at `at`. Outside its span, it holds its first or last frame.
-    pub(crate) fn layer(&self, element: &Element, at: MediaTime, view: View) -> Option<Layer> {
+    pub(crate) fn layer(&self, element: &Element, at: MediaTime, view: View<'_>) -> Option<Layer> {
         Some(self.smeared_layer(element, at, view)?.layer)
     }
 
@@ -34,7 +34,7 @@ impl Timeline {
         &self,
         element: &Element,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Smeared> {
         self.smeared(element, at, view, |layer, view| {
             self.completed(element, layer, at, view)
@@ -47,7 +47,7 @@ impl Timeline {
         element: &Element,
         layer: Layer,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Layer> {
         // Text, shapes and shadows may reach out of their box.
         let is_off = layer.is_clipped
@@ -68,7 +68,7 @@ impl Timeline {
         &self,
         element: &Element,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Layer> {
         let mut animated = self.animated(element, at)?;
         if element.is_keyframed_shape() {
@@ -77,6 +77,10 @@ impl Timeline {
         let face = self.face_focus(element, view.footage_time.unwrap_or(at));
         if let Some(focus) = face.or_else(|| self.aimed_focus(element, at)) {
             animated.to_mut().look_mut()?.focus = Some(focus);
+        }
+        let moved = view.moved(element);
+        if let Some(moved) = moved {
+            moved.resize(animated.to_mut().visual_mut()?);
         }
         let element = &*animated;
         let (visual, group) = (element.visual()?, self.inherited(element, at)?);
@@ -148,8 +152,9 @@ impl Timeline {
         } else {
             placement.moved(&pose, canvas)
         };
-        let transform = transform.then(&group.transform);
-        let is_at_rest = is_at_rest && group.transform == group.rest;
+        let transform = moved.map_or(transform.then(&group.transform), |moved| moved.transform);
+        let is_at_rest = is_at_rest && group.transform == group.rest && moved.is_none();
+        let morph_detail = moved.map_or(1.0, |moved| moved.detail);
         let shown = (area.width.min(size.0), area.height.min(size.1));
         let mut settled = keyframes::settled(element, at);
         if let Some(settled) = settled.as_mut().filter(|_| !element.aims().is_empty()) {
@@ -183,6 +188,7 @@ impl Timeline {
         } else {
             // Like text, a shape or an SVG has no resolution of its own.
             let scale = self.raster_scale(visual, &pose, &units, &splits, &group);
+            let scale = scale * morph_detail.max(1.0);
             own_detail = layout::detail(sharp, scale, Natural::Lines(lines), drawn);
             own_detail * view.scale
         };
@@ -194,7 +200,7 @@ impl Timeline {
             overrides.baseline_grid = Some(grid);
         }
         let blur = visual.filter_blur;
-        let detail = filter_blur::reduced_detail(detail, blur);
+        let detail = filter_blur::reduced_detail(detail * morph_detail.min(1.0), blur);
         let setting = self.setting(element, at, size, shown, detail);
         let table = self.tables.get(element.index).copied().flatten();
         let table = table.and_then(|table| self.sources.get(table));
@@ -236,8 +242,9 @@ impl Timeline {
             nested: None,
             backdrop: None,
             removes_background: element.removes_background(),
-            is_resizing: is_vector && self.is_resizing(element, at),
             close_up: None,
+            is_resizing: is_vector
+                && (self.is_resizing(element, at) || moved.is_some_and(|moved| moved.is_resized)),
         });
         Some(filter_blur::apply(layer, blur))
     }

@@ -23,7 +23,7 @@ pub(crate) fn placed(
     element: &Element,
     frame: FrameIndex,
     at: MediaTime,
-    view: View,
+    view: View<'_>,
 ) -> Option<Placed> {
     let mode = element.visual()?.mask_mode;
     let mask = timeline.composition.mask_of(element)?;

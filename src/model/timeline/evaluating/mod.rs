@@ -12,6 +12,7 @@ pub(super) mod keyframes;
 pub(super) mod layout;
 pub(super) mod looks;
 pub(super) mod masks;
+pub(super) mod morph;
 pub(super) mod motion_blur;
 pub(super) mod motions;
 pub(super) mod nesting;

@@ -60,8 +60,8 @@ impl Timeline {
         &self,
         element: &Element,
         at: MediaTime,
-        view: View,
-        complete: impl Fn(Layer, View) -> Option<Layer>,
+        view: View<'_>,
+        complete: impl Fn(Layer, View<'_>) -> Option<Layer>,
     ) -> Option<Smeared> {
         let Some(exposure) = self.exposure(element, at, view) else {
             let layer = complete(self.viewed_layer(element, at, view)?, view)?;
@@ -102,9 +102,9 @@ impl Timeline {
     }
 
     /// `None`: the element stays sharp.
-    fn exposure(&self, element: &Element, at: MediaTime, view: View) -> Option<Exposure> {
+    fn exposure(&self, element: &Element, at: MediaTime, view: View<'_>) -> Option<Exposure> {
         let frames = element.visual()?.motion_blur?;
-        if frames <= 0.0 || view.is_survey {
+        if frames <= 0.0 || view.is_survey || view.moved(element).is_some() {
             return None;
         }
         let to_canvas = |exposures: f64| {
@@ -209,7 +209,7 @@ fn streaked(
     timeline: &Timeline,
     stack: Vec<Placed>,
     streak: &Streak,
-    window: View,
+    window: View<'_>,
     corner: (f64, f64),
 ) -> Option<Layer> {
     let outer = Layer {

@@ -13,6 +13,7 @@ use self::marquee::{Scroll, Strip};
 use super::close_up;
 use super::drawn::Edges;
 use super::layout;
+use super::morph::{Moved, Moves};
 use super::stack::Placed;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Fit, Letterbox, Rgba};
@@ -28,7 +29,7 @@ const LETTERBOX_SIGMA: f64 = 5.0;
 
 /// How a layout maps to pixels.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct View {
+pub(crate) struct View<'a> {
     /// Pixels per layout unit.
     pub(crate) scale: f64,
     /// A further factor along each axis. One is below 1 if `render_scale` gave a size that had to be rounded.
@@ -46,9 +47,16 @@ pub(crate) struct View {
     pub(crate) footage_time: Option<MediaTime>,
     /// Whether it is the canvas of a close-up, or lies within one.
     pub(crate) is_close_up: bool,
+    /// What a morph does to the elements, in one of its sides.
+    pub(crate) moves: Option<&'a Moves>,
 }
 
-impl View {
+impl<'a> View<'a> {
+    /// The box that a morph gives `element`, if that is not its own.
+    pub(crate) fn moved(self, element: &Element) -> Option<&'a Moved> {
+        self.moves?.get(&element.index)
+    }
+
     pub(crate) fn pixels(self) -> (f64, f64) {
         (f64::from(self.size.0), f64::from(self.size.1))
     }
@@ -234,7 +242,7 @@ impl View {
 
 impl Timeline {
     /// One pixel per layout unit.
-    pub(crate) fn layout_view(&self) -> View {
+    pub(crate) fn layout_view(&self) -> View<'static> {
         View {
             scale: 1.0,
             squeeze: (1.0, 1.0),
@@ -243,12 +251,13 @@ impl Timeline {
             is_survey: true,
             carries_covers: false,
             is_close_up: false,
+            moves: None,
             footage_time: None,
             fixed_box: None,
         }
     }
 
-    pub(crate) fn output_view(&self) -> View {
+    pub(crate) fn output_view(&self) -> View<'static> {
         let (size, (width, height)) = (self.composition.render_size(), self.canvas());
         let scales = (f64::from(size.0) / width, f64::from(size.1) / height);
         let scale = scales.0.max(scales.1);
@@ -260,15 +269,17 @@ impl Timeline {
             is_survey: false,
             carries_covers: true,
             is_close_up: false,
+            moves: None,
             footage_time: None,
             fixed_box: None,
         }
     }
 
     /// [`View::inside`] for the `layer` of `element`.
-    fn view_inside(&self, element: &Element, layer: &mut Layer, outer: View) -> View {
+    fn view_inside<'a>(&self, element: &Element, layer: &mut Layer, outer: View<'a>) -> View<'a> {
         let view = outer.inside(layer, [0.0, 0.0, layer.size.0, layer.size.1]);
         let is_fixed = !self.composition.overrides(element)
+            && outer.moved(element).is_none()
             && element
                 .visual()
                 .is_some_and(|visual| visual.motion.is_empty());
@@ -285,7 +296,7 @@ impl Timeline {
         element: &Element,
         mut layer: Layer,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Layer> {
         let nested = if element.scene().is_some() {
             // A transition holds the edge frames.
@@ -295,7 +306,8 @@ impl Timeline {
                 self.overflowing_scene(element, &mut layer, frame, at, view)?
             } else {
                 let mut view = self.view_inside(element, &mut layer, view);
-                if let Some(zoom) = self.scene_zoom(element, at) {
+                let size = view.moved(element).map(|moved| moved.size);
+                if let Some(zoom) = self.zoom_in_box(element, at, size) {
                     view = view.shifted((zoom.e, zoom.f));
                     view.scale *= zoom.a;
                 }
@@ -321,7 +333,7 @@ impl Timeline {
         element: &Element,
         outer: &mut Layer,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Evaluated> {
         let marquee = element.marquee()?;
         let text = self.written(element, at)?;
@@ -359,7 +371,7 @@ impl Timeline {
         element: &Element,
         outer: &mut Layer,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Option<Evaluated> {
         let (sharp, size) = (outer.clone(), outer.size);
         *outer = Layer {

@@ -15,16 +15,33 @@ use crate::timeline::captioning::cues::Written;
 use crate::timeline::resolving::flex::drawing::Viewport;
 
 /// An element's box in its parent at one time.
+#[derive(Clone, Copy)]
 pub(crate) struct Posed {
     pub(crate) size: (f64, f64),
     /// Its lines or its contained picture in the box. Anything else fills the box.
-    content: Edges,
+    pub(crate) content: Edges,
+    /// Its `border_radius`, as drawn.
+    pub(crate) radius: f64,
     /// From the box to the parent, with keyframes, path and motions.
     pub(crate) transform: Homography,
     /// What the element's groups do afterwards.
     pub(crate) groups: Homography,
     /// The Ken Burns motion of its content.
     camera: Camera,
+}
+
+impl Posed {
+    /// What its Ken Burns motion does to the content, if its box has this `size`.
+    pub(crate) fn camera_move(&self, size: (f64, f64)) -> Homography {
+        let seen = self.camera.sees(Rect::UNIT, size);
+        Homography {
+            a: seen.width,
+            d: seen.height,
+            e: seen.x,
+            f: seen.y,
+            ..Homography::IDENTITY
+        }
+    }
 }
 
 /// An element's box after all transforms around it.
@@ -69,11 +86,7 @@ impl Timeline {
         let followers_transition = follower.and_then(|one| self.moving_transition(one, at));
         let mut outer = Homography::IDENTITY;
         for part in lineage.into_iter().rev() {
-            let held = self.nearest_in(self.held_span(part)?, at);
-            // A transition plays the keyframes of its sides on, and holds their content.
-            let mut passages = self.passages_at(self.transition_frame(at));
-            let is_side = passages.any(|passage| passage.touches(part.index));
-            let time = if is_side { at } else { held };
+            let (time, held) = self.pose_times(part, at)?;
             let posed = self.posed(part, time)?;
             let sibling = follower.filter(|_| part.common().parent == container);
             // A transition that moves the follower takes the place of those in its list.
@@ -98,32 +111,44 @@ impl Timeline {
                     transform,
                 });
             }
-            let seen = posed.camera.sees(Rect::UNIT, posed.size);
-            let camera = Homography {
-                a: seen.width,
-                d: seen.height,
-                e: seen.x,
-                f: seen.y,
-                ..Homography::IDENTITY
-            };
+            let camera = posed.camera_move(posed.size);
             outer = self.through_zoom(part, time, camera.then(&transform));
             at = held;
         }
         None
     }
 
+    /// The times of an element's pose and of its content, while its list is at `at`.
+    pub(crate) fn pose_times(
+        &self,
+        element: &Element,
+        at: MediaTime,
+    ) -> Option<(MediaTime, MediaTime)> {
+        let held = self.nearest_in(self.held_span(element)?, at);
+        // A transition plays the keyframes of its sides on, and holds their content.
+        let mut passages = self.passages_at(self.transition_frame(at));
+        let is_side = passages.any(|passage| passage.touches(element.index));
+        Some((if is_side { at } else { held }, held))
+    }
+
     /// `None`: its crops leave nothing of it, or its path has no point.
     pub(crate) fn posed(&self, element: &Element, at: MediaTime) -> Option<Posed> {
+        self.posed_in(element, self.canvas_at(element, Some(at)), at)
+    }
+
+    /// The same in a parent whose box has the size `container`.
+    pub(crate) fn posed_in(
+        &self,
+        element: &Element,
+        container: (f64, f64),
+        at: MediaTime,
+    ) -> Option<Posed> {
         let viewport = self.viewport(element, at);
         let animated = offset_path::follow(self, self.keyframed(element, at)?, at, || viewport)?;
         let text = self.written(element, at);
         let natural = self.natural(&animated, text.map_or(0.0, |text| text.height()))?;
-        let placement = layout::place_in(
-            animated.visual()?,
-            self.canvas_at(element, Some(at)),
-            viewport.size,
-            natural,
-        );
+        let visual = animated.visual()?;
+        let placement = layout::place_in(visual, container, viewport.size, natural);
         let groups = self.inherited_or(element, at, Some(Pose::REST))?;
         let pose = self.pose(&animated, placement, &groups.rest, viewport, at);
         let camera = pose.map_or(Camera::STILL, |pose| Camera {
@@ -135,8 +160,10 @@ impl Timeline {
             Some(text) => lines_in_box(text, size),
             None => picture_in_box(&animated, size, natural, camera),
         };
+        let shorter = size.0.min(size.1);
         Some(Posed {
             size,
+            radius: visual.border_radius.pixels(shorter).min(shorter / 2.0),
             content: content.unwrap_or([0.0, 0.0, size.0, size.1]),
             transform: pose.map_or(placement.transform, |pose| {
                 placement.moved(&pose, viewport.size)

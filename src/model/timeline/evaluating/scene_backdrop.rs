@@ -17,7 +17,7 @@ pub(crate) fn below(
     element: &Element,
     parts: &[Placed],
     at: MediaTime,
-    view: View,
+    view: View<'_>,
 ) -> Option<Placed> {
     let scene = element.scene().filter(|_| element.has_backdrop())?;
     let own = timeline

@@ -18,7 +18,7 @@ impl Timeline {
         element: &Element,
         animated: &mut Visual,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) {
         let canvas = self.canvas_at(element, Some(at));
         if let Some(start) = self.step_start(element, at, view, canvas)
@@ -36,7 +36,7 @@ impl Timeline {
         &self,
         element: &Element,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
         canvas: (f64, f64),
     ) -> Option<MediaTime> {
         let (keys, visual) = (element.common().keyframes.as_ref()?, element.visual()?);
@@ -88,7 +88,7 @@ impl Timeline {
     }
 
     /// Whether nothing magnifies the steps of a shape, and nothing else has to keep pace with it.
-    fn may_step(&self, shape: &Element, view: View) -> bool {
+    fn may_step(&self, shape: &Element, view: View<'_>) -> bool {
         let composition = &self.composition;
         let is_target = |id: &String| {
             let mut aims = composition.elements.iter().flat_map(Element::aims);

@@ -50,7 +50,7 @@ impl Timeline {
     }
 
     /// The same for a frame of the composition, of which a still image is one.
-    pub(crate) fn evaluate_frame(&self, frame: FrameIndex, view: View) -> Evaluated {
+    pub(crate) fn evaluate_frame(&self, frame: FrameIndex, view: View<'_>) -> Evaluated {
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let gradient = self.composition.background_gradient.clone();
         let gradient = gradient.map(|gradient| filled(Fill::Gradient(gradient), self.canvas()));
@@ -68,7 +68,7 @@ impl Timeline {
         &self,
         mut stack: Vec<Placed>,
         mut background: Rgba,
-        view: View,
+        view: View<'_>,
     ) -> Evaluated {
         let opaque_background = |(position, placed): (usize, &Placed)| {
             let scene = self
@@ -108,7 +108,7 @@ impl Timeline {
         &self,
         parent: Option<usize>,
         frame: FrameIndex,
-        view: View,
+        view: View<'_>,
     ) -> Vec<Placed> {
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let passages: Vec<_> = self.passages_at(frame).collect();
@@ -144,7 +144,7 @@ impl Timeline {
         element: &Element,
         frame: FrameIndex,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Vec<Placed> {
         if element.visual().is_some_and(|visual| visual.mask.is_some()) {
             return Vec::from_iter(super::masks::placed(self, element, frame, at, view));
@@ -160,7 +160,7 @@ impl Timeline {
         &self,
         element: &Element,
         (frame, at): (FrameIndex, MediaTime),
-        view: View,
+        view: View<'_>,
     ) -> Vec<Placed> {
         if element.is_plain_box() {
             return self.box_parts(element, frame, at, view);
@@ -176,10 +176,11 @@ impl Timeline {
             return mask.flatten().map(own).into_iter().chain(layer).collect();
         };
         let background = (scene.background_color.a > 0).then(|| {
-            view.of_background(filled(
-                Fill::Solid(scene.background_color),
-                self.canvas_at(element, Some(at)),
-            ))
+            let size = match view.moved(element) {
+                Some(moved) => moved.size,
+                None => self.canvas_at(element, Some(at)),
+            };
+            view.of_background(filled(Fill::Solid(scene.background_color), size))
         });
         background
             .map(own)

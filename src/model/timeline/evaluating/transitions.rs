@@ -8,6 +8,7 @@ use shaders::clock::Clock;
 use super::drawn::{Edges, both, drawn};
 use super::layout;
 use super::looks;
+use super::morph;
 use super::nesting::View;
 use super::stack::{Order, Placed};
 use crate::composition::time::MediaTime;
@@ -146,7 +147,7 @@ impl Timeline {
         &self,
         passage: &Passage,
         frame: FrameIndex,
-        view: View,
+        view: View<'_>,
     ) -> Option<Placed> {
         let asked = self.transition_of(passage)?;
         let element = |index: usize| self.composition.elements.get(index);
@@ -159,12 +160,16 @@ impl Timeline {
             whole = self.with_overflow(parent, at, whole);
         }
         let part = view.of_rect(self.part_of(passage, whole, at)?);
+        // A survey finds the elements in their own places.
+        let morph = self.morph_of(passage).filter(|_| !view.is_survey);
+        let moves = morph.and_then(|morph| morph::moves(self, morph, frame));
         let layer = |element| {
             let mut view = view;
+            view.moves = moves.as_ref().or(view.moves);
             view.footage_time = self
-                .footage_time(element, frame, asked.handles)
+                .footage_time(element, frame, asked.plays_on())
                 .or(view.footage_time);
-            let draw = |view| {
+            let draw = |view: View<'_>| {
                 let layer = self.layer(element, at, view)?;
                 let blend = Blend::NONE;
                 Some(Layer { blend, ..layer })

@@ -36,13 +36,23 @@ fn offset(content: f64, window: f64, focus: f64) -> f64 {
 impl Timeline {
     /// The transform from a scene's content to its box. `None`: it has no zoom then.
     pub(crate) fn scene_zoom(&self, scene: &Element, at: MediaTime) -> Option<Homography> {
+        self.zoom_in_box(scene, at, None)
+    }
+
+    /// The same for a box that may have another `size` than its own.
+    pub(crate) fn zoom_in_box(
+        &self,
+        scene: &Element,
+        at: MediaTime,
+        size: Option<(f64, f64)>,
+    ) -> Option<Homography> {
         let mut animated = self.animated(scene, at)?;
         animated.look().filter(|look| look.zoom != 1.0)?;
         if let Some(focus) = self.aimed_focus(scene, at) {
             animated.to_mut().look_mut()?.focus = Some(focus);
         }
         let look = animated.look()?;
-        let size = self.scene_box(scene, Some(at))?;
+        let size = size.or_else(|| self.scene_box(scene, Some(at)))?;
         let area = magnified(look, layout::content_rect(Fit::Fill, size, size), size);
         Some(Homography {
             a: look.zoom,

@@ -64,7 +64,7 @@ pub(crate) fn find(timeline: &Timeline) -> Vec<Cover> {
 
 /// Whether it is a shape, an image or a filter, or a box or scene that amounts to one. The elements of a plain scene count
 /// singly.
-fn can_cover(timeline: &Timeline, element: &Element) -> bool {
+pub(crate) fn can_cover(timeline: &Timeline, element: &Element) -> bool {
     if element.scene().is_none() {
         return may_redact(element);
     }
@@ -282,7 +282,7 @@ impl<'a> Join<'a> {
 }
 
 /// Whether a motion removes `cover`: its own, or that of a group without `clip`.
-fn has_exit(timeline: &Timeline, cover: &Element, clip: &Element) -> bool {
+pub(crate) fn has_exit(timeline: &Timeline, cover: &Element, clip: &Element) -> bool {
     let composition = &timeline.composition;
     let groups_of = |element| {
         let outer = |inner: &&Group| {
@@ -315,7 +315,7 @@ pub(crate) fn is_carried(
     timeline: &Timeline,
     element: &Element,
     frame: FrameIndex,
-    view: View,
+    view: View<'_>,
 ) -> bool {
     let mut own = timeline
         .covers
@@ -332,8 +332,8 @@ pub(crate) fn with_covers(
     side: &Element,
     frame: FrameIndex,
     part: Rect,
-    view: View,
-    draw: impl Fn(View) -> Option<Layer>,
+    view: View<'_>,
+    draw: impl Fn(View<'_>) -> Option<Layer>,
 ) -> Option<Layer> {
     let covers: Vec<&Element> = timeline
         .covers

@@ -12,6 +12,7 @@ pub(super) mod joins;
 pub(super) mod late;
 pub(super) mod layout_cache;
 pub(super) mod mix;
+pub(super) mod morphs;
 pub(crate) mod placeholder;
 pub(super) mod planned;
 pub(super) mod reframing;

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cuts::Cuts;
 use super::flex::clipping;
-use super::{auto_hold, covers, hidden_filters, hold};
+use super::{auto_hold, covers, hidden_filters, hold, morphs};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, Element, ElementKind, Limits, RelativeDuration, SourceKind, SourceUse, TextStyle,
@@ -60,6 +60,8 @@ pub struct Timeline {
     pub crossfades: Vec<Passage>,
     /// What goes through transitions with their elements.
     pub(crate) covers: Vec<covers::Cover>,
+    /// The pairs of each morph.
+    pub(crate) morphs: Vec<morphs::Morph>,
     /// The sibling that each backdrop filter is drawn directly above because that would hide it, by element index.
     pub(crate) raised: BTreeMap<usize, usize>,
     /// The layout of its groups.
@@ -209,6 +211,7 @@ impl Timeline {
         auto_hold::hold_scenes_and_covers(&mut timeline);
         timeline.holds = crate::timeline::evaluating::masks::holds(&timeline);
         timeline.covers = covers::find(&timeline);
+        timeline.morphs = morphs::find(&timeline);
         let mut warnings = timeline.warnings(duration);
         if timeline.composition.output_format.facts().holds != Holds::Sound {
             warnings.extend(hidden);
@@ -289,6 +292,7 @@ impl Timeline {
             passages: Vec::new(),
             crossfades: Vec::new(),
             covers: Vec::new(),
+            morphs: Vec::new(),
             raised: BTreeMap::new(),
             groups: Groups::default(),
             outlines: Default::default(),

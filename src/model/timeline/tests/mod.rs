@@ -7,6 +7,7 @@ pub(super) mod covering_tests;
 pub(super) mod cut_tests;
 pub(super) mod easing_tests;
 pub(super) mod handle_tests;
+pub(super) mod morph_tests;
 pub(super) mod outline_tests;
 pub(super) mod redaction_tests;
 pub(super) mod scene_tests;

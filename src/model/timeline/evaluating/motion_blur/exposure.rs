@@ -24,13 +24,13 @@ const MAX_ASIDE: f64 = 0.01;
 const MAX_AHEAD: f64 = 0.08;
 
 /// A layer that moves.
-pub(super) struct Subject<F> {
+pub(super) struct Subject<'a, F> {
     /// From its box to the view, at a time from -0.5 to 0.5 exposures after the frame's.
     pub(super) pose: F,
     pub(super) size: (f64, f64),
     /// What it may touch in its box. `None`: anything.
     pub(super) edges: Option<Edges>,
-    pub(super) view: View,
+    pub(super) view: View<'a>,
 }
 
 /// How a layer is smeared.
@@ -83,7 +83,7 @@ struct Track {
     length: f64,
 }
 
-impl<F: Fn(f64) -> Option<Homography>> Subject<F> {
+impl<F: Fn(f64) -> Option<Homography>> Subject<'_, F> {
     /// `None`: it stays sharp.
     pub(super) fn exposure(&self) -> Option<Exposure> {
         let now = (self.pose)(0.0)?;

@@ -22,7 +22,7 @@ struct Run {
 }
 
 /// The `stack` with its neighbours joined. A layer moves down to a neighbour only past what it does not touch.
-pub(crate) fn join(timeline: &Timeline, stack: Vec<Placed>, view: View) -> Vec<Placed> {
+pub(crate) fn join(timeline: &Timeline, stack: Vec<Placed>, view: View<'_>) -> Vec<Placed> {
     let second = stack.iter().filter_map(|one| one.smear.as_deref()).nth(1);
     let Some(at) = second.map(|smear| smear.at) else {
         return stack;
@@ -96,7 +96,7 @@ impl Run {
         is_alike.then_some(area)
     }
 
-    fn into_node(mut self, timeline: &Timeline, view: View) -> Option<Placed> {
+    fn into_node(mut self, timeline: &Timeline, view: View<'_>) -> Option<Placed> {
         if self.members.len() == 1 {
             return self.members.pop();
         }

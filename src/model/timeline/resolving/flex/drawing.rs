@@ -101,7 +101,7 @@ impl Timeline {
         element: &Element,
         frame: FrameIndex,
         at: MediaTime,
-        view: View,
+        view: View<'_>,
     ) -> Vec<Placed> {
         let scene = element.scene().filter(|scene| has_background(scene));
         let background = scene.and_then(|scene| {
@@ -110,17 +110,17 @@ impl Timeline {
             })
         });
         let mut parts = Vec::from_iter(background.map(|smeared| smeared.placed(element)));
-        parts.extend(self.stack(
-            Some(element.index),
-            frame,
-            view.shifted(self.corner(element, at)),
-        ));
+        let corner = match view.moved(element) {
+            Some(moved) => (moved.transform.e, moved.transform.f),
+            None => self.corner(element, at),
+        };
+        parts.extend(self.stack(Some(element.index), frame, view.shifted(corner)));
         parts
     }
 
     /// Whether a reflow has moved an element so far out of view that it need not be evaluated. This bounds the work per
     /// frame of a long list.
-    pub(crate) fn is_scrolled_out(&self, element: &Element, at: MediaTime, view: View) -> bool {
+    pub(crate) fn is_scrolled_out(&self, element: &Element, at: MediaTime, view: View<'_>) -> bool {
         let bounds = self.boxes.reflow.bounds(element.index, Some(at));
         let Some([x, y, width, height]) = bounds.filter(|_| element.is_in_flow()) else {
             return false;
@@ -136,8 +136,9 @@ impl Timeline {
             .max(rect.y - bottom)
             .max(-rect.x - rect.width)
             .max(-rect.y - rect.height);
-        // The margin is for shadows and motions. A group or overflow can show an element anywhere.
+        // The margin is for shadows and motions. A group, a morph or overflow can show an element anywhere.
         distance > self.canvas().1 * view.scale / 2.0
+            && view.moves.is_none()
             && !self.composition.is_grouped(element)
             && self
                 .composition

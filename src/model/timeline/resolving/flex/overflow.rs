@@ -23,12 +23,12 @@ const WORD_OVERHANG: f64 = 4.0;
 const MAX_OUTPUTS: f64 = 4.0;
 
 /// The purpose of an element's bounds.
-#[derive(Clone, Copy, PartialEq)]
-enum Extent {
+#[derive(Clone, Copy)]
+enum Extent<'a> {
     /// What it measures without motions.
     Resting,
-    /// All that it may touch, at rest and in its current pose.
-    Raster,
+    /// All that it may touch, at rest and in its current pose, or where this view's morph puts it.
+    Raster(View<'a>),
 }
 
 impl Timeline {
@@ -45,7 +45,7 @@ impl Timeline {
     }
 
     /// The bounds of each descendant in a box. Those that are not shown yet count too, so that the extent is steady.
-    fn child_bounds(&self, parent: &Element, at: MediaTime, extent: Extent) -> Vec<Edges> {
+    fn child_bounds(&self, parent: &Element, at: MediaTime, extent: Extent<'_>) -> Vec<Edges> {
         self.composition
             .children(Some(parent.index))
             .filter(|child| child.is_visible() && !child.is_mask())
@@ -59,12 +59,16 @@ impl Timeline {
         &self,
         element: &Element,
         at: MediaTime,
-        extent: Extent,
+        extent: Extent<'_>,
     ) -> Option<Vec<Edges>> {
         let animated = self.animated(element, at)?;
         let visual = animated.visual()?;
         let placement = self.resting_placement(&animated, at)?;
-        let size = placement.size;
+        let moved = match extent {
+            Extent::Raster(view) => view.moved(element),
+            Extent::Resting => None,
+        };
+        let size = moved.map_or(placement.size, |moved| moved.size);
         let text = self.written(element, at);
         let mut parts = vec![drawn(&animated, text, visual, size, None)];
         if element.is_plain_box() || element.shows_overflow() {
@@ -73,7 +77,7 @@ impl Timeline {
         let decoration = looks::decoration(&animated, visual, size);
         let mut margin = decoration.as_ref().map_or(0.0, Decoration::reach);
         let mut posed = placement.transform;
-        if extent == Extent::Raster {
+        if matches!(extent, Extent::Raster(_)) {
             if let Some(text) = text {
                 let words = text.style.word_animation.as_ref();
                 let overhang = words.map_or(GLYPH_OVERHANG, |_| WORD_OVERHANG);
@@ -90,9 +94,11 @@ impl Timeline {
                 posed = layer.transform;
             }
         }
+        let [resting, posed] =
+            moved.map_or([placement.transform, posed], |moved| [moved.transform; 2]);
         for edges in &mut parts {
             let own = grown(*edges, (margin, margin));
-            *edges = both(projected(&placement.transform, own), projected(&posed, own));
+            *edges = both(projected(&resting, own), projected(&posed, own));
         }
         Some(parts)
     }
@@ -105,11 +111,14 @@ impl Timeline {
         layer: &mut Layer,
         frame: FrameIndex,
         at: MediaTime,
-        outer: View,
+        outer: View<'_>,
     ) -> Option<Evaluated> {
         let animated = self.animated(element, at)?;
         let scene = animated.scene()?;
-        let size = self.scene_box(element, Some(at))?;
+        let size = match outer.moved(element) {
+            Some(moved) => moved.size,
+            None => self.scene_box(element, Some(at))?,
+        };
         let mut inner = layer.decoration.unwrap_or(Decoration::NONE);
         let whole = Decoration {
             wipe: inner.wipe.take(),
@@ -120,7 +129,7 @@ impl Timeline {
         layer.decoration = (whole != Decoration::NONE).then_some(whole);
 
         let own = grown([0.0, 0.0, size.0, size.1], (inner.reach(), inner.reach()));
-        let children = self.child_bounds(element, self.time_of(frame.0), Extent::Raster);
+        let children = self.child_bounds(element, self.time_of(frame.0), Extent::Raster(outer));
         let blur = filter_blur::reach(scene.visual.filter_blur);
         let edges = edges_in_view(layer, own, &children, blur, outer)?;
         let shown = (edges[2] - edges[0], edges[3] - edges[1]);
@@ -151,7 +160,7 @@ fn edges_in_view(
     own: Edges,
     children: &[Edges],
     blur: f64,
-    view: View,
+    view: View<'_>,
 ) -> Option<Edges> {
     // One pixel is for antialiasing.
     let margin = blur_reach(layer) + 1.0 / layer.detail;

@@ -59,6 +59,14 @@ impl Case {
                 });
             }
             Kind::Motion => merge(&mut elements[0], &json!({"width": "70%", "height": "70%"})),
+            Kind::Transition if self.name == "morph" => {
+                elements.push(video("b", B));
+                merge(&mut elements[0], &json!({"morph_name": "clip"}));
+                merge(
+                    &mut elements[1],
+                    &json!({"morph_name": "clip", "scale": 200}),
+                );
+            }
             Kind::Transition => elements.push(video("b", B)),
         }
         json!({"width": width, "height": height, "output_format": "webm", "alpha": true, "elements": elements})
