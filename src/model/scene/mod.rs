@@ -490,10 +490,10 @@ impl Decoration {
         self.outline_reach() + shadow
     }
 
-    /// How far the outline reaches out of the content, with its antialiased edge.
+    /// The room that the outline needs around the content: its width, and a sample of its reduced blur beyond that.
     #[must_use]
     pub fn outline_reach(&self) -> f64 {
-        self.outline.map_or(0.0, |(width, _)| width + 1.0)
+        self.outline.map_or(0.0, |(width, _)| 1.25 * width + 1.0)
     }
 }
 
