@@ -14,7 +14,8 @@ const GRAMMAR: [(char, &str); 4] = [
     (
         'N',
         "n;n;0;1;2;0.5;1e308;5e-324;2147483647;9223372036854775807;r.n;loop.index;A;(-N);(N+N);(N-N);(N*N);(N/N);(N//N);\
-           (N%N);(N**N);N|round(N);N|abs;A|int;L|length;L|sum;L|max;(N or N);19.99;N|round(N,'floor');S|wordcount;N|sin;N|cos",
+           (N%N);(N**N);N|round(N);N|abs;A|int;L|length;L|sum;L|max;(N or N);19.99;N|round(N,'floor');S|wordcount;N|sin;N|cos;\
+           random(A);S|hue;S|luminance",
     ),
     (
         'S',
@@ -23,12 +24,12 @@ const GRAMMAR: [(char, &str); 4] = [
            S|title;S|capitalize;S|striptags;S|trim(S);S|replace(S,S);S|replace(S,S,N);S|truncate(N);S|truncate(N,true,S,N);\
            S|initials;S|initials(N);N|currency('jpy',N);N|plural(zero=e,other='#');'<b>&amp';'3/5/26';'25 mar 2026 14:30';\
            S|date('long');S|date(order='dmy');S|date('short','mdy');S|date(order=S);S|date('full');S|time;N|duration;S|reverse;\
-           S|contrast_color;S|qr_escape;d;d",
+           S|contrast_color;'#f008';S|color;S|mix(S,N);S|readable_on(S,N);S|qr_escape;d;d",
     ),
     (
         'L',
         "l;[];[N,N];[S,A];L[N:];L[N:N:N];S|list;l|map(attribute='n');l|map(attribute='t');L|selectattr('n','eq',N);L|rejectattr('n','none');(L or L);\
-           S|graphemes;S|split;S|split(S,N);L|unique;l|selectattr('t','lt',S);L|map('length');range(N);range(N,N,N);L|sort;L|sort(A,A);l|sort(attribute='t');L|reverse;L|ticks;L|ticks(N)",
+           S|graphemes;S|split;S|split(S,N);L|unique;l|selectattr('t','lt',S);L|map('length');L|map('int');L|map('split');L|map('date');range(N);range(N,N,N);L|sort;L|sort(A,A);l|sort(attribute='t');L|reverse;L|ticks;L|ticks(N)",
     ),
 ];
 const LOCALES: [&str; 6] = [

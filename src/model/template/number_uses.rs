@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use minijinja::machinery::ast::{BinOp, BinOpKind, CallArg, Expr, Filter};
 use serde_json::{Map, Value};
 
-use super::expression::{keeps_ratio, string_literal};
+use super::expression::{keeps_ratio, mapped_name, string_literal};
 use super::notation::Written;
 use super::placeholders::{Part, parts_with_signs, sole_placeholder, unbraced};
 use super::slips::unindexed;
@@ -328,7 +328,8 @@ impl NumberUses {
     }
 
     fn visit_filter(&mut self, filter: &Filter<'_>, unit: Option<&Unit>, aliases: &Aliases) {
-        let unit = match filter.name {
+        let outer = unit;
+        let unit = match mapped_name(filter).unwrap_or(filter.name) {
             "percent" => Some(Unit::Percent),
             "currency" => currency(&filter.args),
             "length" | "plural" => None,
@@ -343,7 +344,7 @@ impl NumberUses {
                 continue;
             };
             match (filter.name, string_literal(argument)) {
-                ("map" | "sum", Some(name)) => self.add_field(input, name, unit.as_ref(), aliases),
+                ("map" | "sum", Some(name)) => self.add_field(input, name, outer, aliases),
                 ("default", _) => self.visit_expr(argument, unit.as_ref(), aliases),
                 _ => self.visit_expr(argument, None, aliases),
             }

@@ -160,7 +160,7 @@ impl Expansion<'_> {
             if items.len() > max_items {
                 return exceeded(format!("the list exceeds the limit of {max_items} items"));
             }
-            bytes += items.len() * ITEM_BYTES + items.iter().map(own_bytes).sum::<usize>();
+            bytes += items.len() * ITEM_BYTES + items.iter().map(item_bytes).sum::<usize>();
             value = items.into();
         }
         if bytes > MAX_BOUND_BYTES {
@@ -184,5 +184,13 @@ fn own_bytes(value: &minijinja::Value) -> usize {
     match value.downcast_object_ref::<Items>() {
         Some(items) => items.path.len(),
         None => value.as_str().map_or(0, str::len),
+    }
+}
+
+/// The same for an item of a computed list, which `map('split')` makes a list itself.
+fn item_bytes(item: &minijinja::Value) -> usize {
+    match item.downcast_object_ref::<Vec<minijinja::Value>>() {
+        Some(inner) => inner.len() * ITEM_BYTES + inner.iter().map(item_bytes).sum::<usize>(),
+        None => own_bytes(item),
     }
 }

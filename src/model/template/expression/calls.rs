@@ -1,13 +1,14 @@
-//! The signatures and result types of filters, tests and `range`.
+//! The signatures and result types of filters and tests.
 
 use minijinja::Value;
 use minijinja::machinery::ast::{self, CallArg, Expr};
 
 use super::check::{Checked, Checker, Typed, apply, constant, node, string_literal};
+use super::colors::{parse_ratio, parse_share};
 use super::comparisons::test_names;
 use super::date_arithmetic::per_second;
 use super::dates::parse_order;
-use super::filters::{PLURAL_FORMS, RANGE, decimals, precision};
+use super::filters::{PLURAL_FORMS, decimals, precision};
 use super::lists::tick_count;
 use super::strings::{parse_count, qr_reserved};
 use super::thinning::THIN;
@@ -24,6 +25,7 @@ type Signature = (
     &'static [&'static str],
 );
 
+const MAP: &str = "map";
 const FILTERS: &[Signature] = &[
     ("number", &["decimals"], &[]),
     ("currency", &["code", "decimals"], &["code"]),
@@ -42,7 +44,7 @@ const FILTERS: &[Signature] = &[
     ("last", &[], &[]),
     ("length", &[], &[]),
     ("lower", &[], &[]),
-    ("map", &["attribute"], &["attribute"]),
+    (MAP, &["attribute"], &["attribute"]),
     ("max", &["attribute"], &[]),
     ("min", &["attribute"], &[]),
     ("round", &["precision", "method"], &[]),
@@ -84,7 +86,12 @@ const FILTERS: &[Signature] = &[
     ("ticks", &["count"], &[]),
     ("sin", &[], &[]),
     ("cos", &[], &[]),
+    ("color", &[], &[]),
     ("contrast_color", &[], &[]),
+    ("hue", &[], &[]),
+    ("luminance", &[], &[]),
+    ("mix", &["other", "share"], &["other"]),
+    ("readable_on", &["background", "ratio"], &["background"]),
 ];
 /// The parameters that are printed like the input of a string filter, and restrict its result as that does.
 const STRING_PARAMETERS: [&str; 5] = ["chars", "sep", "old", "new", "end"];
@@ -143,6 +150,17 @@ fn signature(
 fn signature_of_test(name: &str) -> Result<Signature, Violation> {
     let comparisons = test_names().map(|name| -> Signature { (name, &["value"], &["value"]) });
     signature(TESTS.iter().copied().chain(comparisons), "test", name)
+}
+
+/// The filter that `filter` applies to each item, if it is like `map('int')`. For items with fields, the name is a field's.
+pub(in crate::template) fn mapped_name<'e>(filter: &'e ast::Filter<'_>) -> Option<&'e str> {
+    match (filter.name, &filter.args[..]) {
+        (MAP, [CallArg::Pos(name)]) => string_literal(name),
+        (MAP, [CallArg::Kwarg("attribute", name)]) => {
+            string_literal(name).filter(|name| *name == "length")
+        }
+        _ => None,
+    }
 }
 
 /// A filter or test with its arguments, in the order of its parameters.
@@ -250,11 +268,13 @@ impl<'a> Call<'a> {
                 return Err(input.ty.mismatch(name, "a string such as 2026-03-05"));
             }
             "time" => return Err(input.ty.mismatch(name, "a string such as 2026-03-05T14:30")),
-            "contrast_color" if input.ty.is_string() => {
-                input = input.string(name)?;
-                Type::Color
+            "color" | "contrast_color" | "hue" | "luminance" | "mix" | "readable_on" => {
+                input = input.color(name)?;
+                match name {
+                    "hue" | "luminance" => Type::Number,
+                    _ => Type::Color,
+                }
             }
-            "contrast_color" => return Err(input.ty.mismatch(name, "a colour")),
             "abs" | "round" | "sin" | "cos" => {
                 input.expr = Typed::new(input.expr, input.ty).number(name)?;
                 Type::Number
@@ -276,17 +296,7 @@ impl<'a> Call<'a> {
                 .selected(&input.ty)?
                 .printed(name)?
                 .or(self.type_of("d").printed(name)?),
-            // Jinja's form with the name of a filter. A null has no characters.
-            "map"
-                if self.literal("attribute") == Some("length")
-                    && input.ty.item(name)?.is_string() =>
-            {
-                let argument = |text: &str| CallArg::Pos(constant(text));
-                let strings = apply(name, input.expr, vec![argument("default"), argument("")]);
-                let lengths = apply(name, strings, vec![argument("length")]);
-                return Ok(Typed::new(lengths, Type::List(Box::new(Type::Number))));
-            }
-            "map" => {
+            MAP => {
                 let attribute = CallArg::Kwarg("attribute", self.field_key(&input.ty, checker)?);
                 let ty = Type::List(Box::new(self.selected(&input.ty)?));
                 return Ok(Typed::new(apply(name, input.expr, vec![attribute]), ty));
@@ -356,7 +366,7 @@ impl<'a> Call<'a> {
 fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
     let ty = &argument.ty;
     match parameter {
-        "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" => {
+        "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" | "share" | "ratio" => {
             ty.require_number(parameter)?;
         }
         // Liquid's second argument is the ellipsis.
@@ -376,7 +386,7 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
             return Err(ty.mismatch(parameter, "a string"));
         }
         // A `#` in a value must stay text.
-        _ if PLURAL_FORMS.contains(&parameter) && !matches!(ty, Type::Enum(_)) => {
+        _ if name == "plural" && !matches!(ty, Type::Enum(_)) => {
             return Err(type_error(format!(
                 "the plural form {parameter} must be a string literal or an enum"
             )));
@@ -392,6 +402,8 @@ fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(
         "precision" => precision(&literal.value).err(),
         "count" if name == "ticks" => tick_count(&literal.value).err(),
         "count" | "length" | "leeway" | "maxsplit" => parse_count(&literal.value, parameter).err(),
+        "share" => parse_share(&literal.value).err(),
+        "ratio" => parse_ratio(&literal.value).err(),
         "code" => format::parse_currency(text).err(),
         "style" => format::parse_date_style(text).err(),
         "format" => qr_reserved(text).err(),
@@ -411,14 +423,21 @@ impl<'a> Checker<'a> {
             .expr
             .as_ref()
             .ok_or_else(|| type_error("a filter needs a value"))?;
-        let input = if NUMBER_FILTERS.contains(&filter.name) {
-            let reads_ratios = self.reads_ratios || filter.name == "percent";
+        let mapped = mapped_name(filter);
+        let applied = mapped.unwrap_or(filter.name);
+        let input = if NUMBER_FILTERS.contains(&applied) {
+            let reads_ratios = self.reads_ratios || applied == "percent";
             self.with_ratios(reads_ratios, |this| this.check_number(input))?
         } else {
             self.check(input)?
         };
         if filter.name == "warn" && self.row.is_some() {
             return Err(type_error("warn is a filter of templates, not of tables"));
+        }
+        if let Some(name) = mapped
+            && !input.ty.item(MAP)?.has_fields()
+        {
+            return self.map_filter(input, name);
         }
         if filter.name == THIN {
             return self.thin(input, &filter.args);
@@ -430,31 +449,21 @@ impl<'a> Checker<'a> {
         .filter(input, self)
     }
 
-    /// The only function is `range`, which runs as a filter of its start.
-    pub(super) fn call(&mut self, call: &ast::Call<'_>) -> Checked<'a> {
-        if !matches!(&call.expr, Expr::Var(function) if function.id == RANGE) {
-            return Err(type_error(
-                "calls other than range are not supported; use a filter, as in `name|upper` or `[a, b]|max`",
-            ));
+    /// `list|map('name')`. Each filter that checking `name` for one item gives is mapped over the list.
+    fn map_filter(&mut self, list: Typed<'a>, name: &str) -> Checked<'a> {
+        let item = Typed::new(constant(Value::UNDEFINED), list.ty.item(MAP)?);
+        let call = self.bind(signature(FILTERS.iter().copied(), "filter", name)?, &[])?;
+        let result = call.filter(item, self)?;
+        let mut steps = Vec::new();
+        let mut inner = Some(&result.expr);
+        while let Some(Expr::Filter(step)) = inner {
+            steps.push(step.name);
+            inner = step.expr.as_ref();
         }
-        let usage =
-            || type_error("write range(stop), range(start, stop) or range(start, stop, step)");
-        let mut numbers = Vec::new();
-        for argument in &call.args {
-            let CallArg::Pos(expr) = argument else {
-                return Err(usage());
-            };
-            numbers.push(self.check_number(expr)?.number(RANGE)?);
-        }
-        if numbers.len() == 1 {
-            numbers.insert(0, constant(0));
-        }
-        if numbers.len() == 2 {
-            numbers.push(constant(1));
-        }
-        let [start, stop, step] = <[_; 3]>::try_from(numbers).map_err(|_| usage())?;
-        let expr = apply(RANGE, start, vec![CallArg::Pos(stop), CallArg::Pos(step)]);
-        Ok(Typed::new(expr, Type::List(Box::new(Type::Number))))
+        let expr = steps.into_iter().rfold(list.expr, |list, step| {
+            apply(MAP, list, vec![CallArg::Pos(constant(step))])
+        });
+        Ok(Typed::new(expr, Type::List(Box::new(result.ty))))
     }
 
     pub(super) fn test(&mut self, test: &ast::Test<'_>) -> Checked<'a> {
@@ -506,6 +515,11 @@ impl<'a> Checker<'a> {
             let mut checked = self.with_ratios(reads_ratios, |this| this.check(expr))?;
             if STRING_PARAMETERS.contains(parameter) {
                 checked = checked.string(name)?;
+            } else if matches!(
+                (name, *parameter),
+                ("mix", "other") | ("readable_on", "background")
+            ) {
+                checked = checked.color(name)?;
             }
             check_argument(name, parameter, slot.insert(checked))?;
         }

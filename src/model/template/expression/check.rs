@@ -107,6 +107,14 @@ impl<'a> Typed<'a> {
         ))
     }
 
+    /// As a string that a filter parses as a colour.
+    pub(super) fn color(self, operation: &str) -> Checked<'a> {
+        if !self.ty.is_string() {
+            return Err(self.ty.mismatch(operation, "a colour"));
+        }
+        self.string(operation)
+    }
+
     /// As a list or a string, with the type of its items or characters.
     pub(super) fn sequence(self, operation: &str) -> Checked<'a> {
         match self.ty {

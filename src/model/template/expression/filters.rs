@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::{calendar, locale, to_json};
 use super::{
-    arithmetic, colors, comparisons, date_arithmetic, dates, grouping, lists, sorting, strings,
+    arithmetic, colors, comparisons, date_arithmetic, dates, functions, grouping, lists, sorting, strings,
     thinning, times,
 };
 use crate::composition::WarningCode;
@@ -25,6 +25,7 @@ pub(super) const CONTAINS: &str = "contains";
 pub(super) const INDEX: &str = "index";
 pub(super) const NEGATE: &str = "negate";
 pub(super) const OPERAND: &str = "operand";
+pub(super) const RANDOM: &str = "random";
 pub(super) const RANGE: &str = "range";
 pub(super) const ROUNDED: &str = "rounded";
 pub(super) const STRING: &str = "string";
@@ -52,11 +53,11 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter(INDEX, index);
     environment.add_filter(NEGATE, negate);
     environment.add_filter(OPERAND, operand);
+    environment.add_filter(RANDOM, functions::random);
     environment.add_filter(RANGE, lists::range);
     environment.add_filter(ROUNDED, arithmetic::rounded);
     environment.add_filter(STRING, string);
     environment.add_filter("abs", filters::abs);
-    environment.add_filter("contrast_color", colors::contrast_color);
     environment.add_filter("cos", cos);
     environment.add_filter("currency", currency);
     environment.add_filter("date", date);
@@ -103,6 +104,12 @@ pub(super) fn environment(fuel: u64) -> Environment<'static> {
     environment.add_filter("trim", strings::trim);
     environment.add_filter("truncate", strings::truncate);
     environment.add_filter("wordcount", strings::wordcount);
+    environment.add_filter("color", colors::color);
+    environment.add_filter("contrast_color", colors::contrast_color);
+    environment.add_filter("hue", colors::hue);
+    environment.add_filter("luminance", colors::luminance);
+    environment.add_filter("mix", colors::mix);
+    environment.add_filter("readable_on", colors::readable_on);
     comparisons::add_tests(&mut environment);
     environment.add_test("timestamp", is_timestamp);
     environment.add_test("even", tests::is_even);

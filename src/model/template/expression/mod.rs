@@ -4,12 +4,15 @@ mod arithmetic;
 mod calendar;
 mod calls;
 mod check;
+#[cfg(test)]
+mod color_tests;
 mod colors;
 mod comparisons;
 mod context;
 mod date_arithmetic;
 mod dates;
 mod filters;
+mod functions;
 mod grouping;
 mod lists;
 mod literals;
@@ -36,6 +39,7 @@ use minijinja::machinery::{self, CodeGenerator, Instruction, Instructions, ast::
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, Value};
 
 pub(super) use calendar::{Calendar, Moment, PARSE_FUEL};
+pub(super) use calls::mapped_name;
 pub(super) use check::string_literal;
 pub(super) use context::{Context, deferred_error, to_json};
 pub(super) use dates::{

@@ -310,6 +310,29 @@ fn map_gives_the_lengths_of_strings() {
 }
 
 #[test]
+fn a_declared_name_hides_random() {
+    let mut request = request(&json!([{"type": "text", "text": "{{random}}"}]));
+    request["let"] = json!({"random": "n + 1"});
+    let expanded = unvalidated(&request, &json!({})).unwrap();
+    assert_eq!(expanded.json.value()["elements"][0]["text"], "4");
+    request["elements"][0]["text"] = "{{ random(1) }}".into();
+    assert_violation(
+        unvalidated(&request, &json!({})),
+        "elements[0].text",
+        "hides the function",
+    );
+}
+
+#[test]
+fn a_mapped_percent_reads_a_percentage_as_a_ratio() {
+    let text = "{{ rows|map(attribute='sales')|map('percent')|join(' ') }}";
+    let request = request(&json!([{"type": "text", "text": text}]));
+    let values = json!({"rows": [{"name": "A", "sales": "38%"}, {"name": "B", "sales": 0.5}]});
+    let expanded = unvalidated(&request, &values).unwrap();
+    assert_eq!(expanded.json.value()["elements"][0]["text"], "38% 50%");
+}
+
+#[test]
 fn fuel_bounds_an_expression_and_an_expansion() {
     let text = |text: &str| json!({"type": "text", "text": format!("{{{{ {text} }}}}")});
     let largest = "rows|map(attribute='sales')|max";
@@ -403,7 +426,7 @@ fn the_files_of_a_choice_are_found() {
 }
 
 /// Expressions that return their operand `$`, by every operation that can carry a string.
-const IDENTITIES: [&str; 25] = [
+const IDENTITIES: [&str; 26] = [
     "'a'|replace('a', $)",
     "$|replace('a', 'a')",
     "$|truncate(9999)",
@@ -424,6 +447,7 @@ const IDENTITIES: [&str; 25] = [
     "[$]|min",
     "['', '']|join($)",
     "$|list|join",
+    "[$]|map('list')|map('join')|first",
     "$[::-1][::-1]",
     "$|reverse|reverse",
     "[$, 1]|reverse|last",

@@ -109,6 +109,10 @@ impl<'a> Type<'a> {
         matches!(self, Self::Enum(_) | Self::Color | Self::Text)
     }
 
+    pub(super) fn has_fields(&self) -> bool {
+        matches!(self, Self::Item(_) | Self::Object(_) | Self::Group(_))
+    }
+
     pub(super) fn require_number(&self, operation: &str) -> Result<(), Violation> {
         match self {
             Self::Number => Ok(()),

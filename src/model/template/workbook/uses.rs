@@ -192,7 +192,9 @@ impl Uses {
     }
 
     fn visit_filter(&mut self, filter: &Filter<'_>, role: Use) {
-        let is_among = |names: &str| names.split(' ').any(|name| name == filter.name);
+        let applied = expression::mapped_name(filter).unwrap_or(filter.name);
+        let is_among = |names: &str| names.split(' ').any(|name| name == applied);
+        let outer = role;
         let role = match (is_among(SHOWING), is_among(TEXTUAL)) {
             (true, _) => role,
             (_, true) => Use::Other,
@@ -202,7 +204,7 @@ impl Uses {
             self.visit_expr(operand, role);
         }
         let of_fields = match filter.name {
-            "map" | "join" => role,
+            "map" | "join" => outer,
             "selectattr" | "rejectattr" if filter.args.len() > 1 => Use::Calculated,
             "sort" | "min" | "max" | "groupby" | "sum_by" => Use::Calculated,
             _ => return,
