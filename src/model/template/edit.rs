@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::components::MAX_NESTING;
 use super::fields::{Fields, unknown};
 use super::links::{self, Links};
 use super::masks::{self, MaskIds};
@@ -160,7 +161,9 @@ impl Document {
                 let element = Value::Object(op.required("element"));
                 let container = if op.raw("scene_id").is_some() {
                     let scene = find(request, op, path, "scene_id");
-                    if scene
+                    if scene.as_deref().is_some_and(is_use) {
+                        reject_use(name, "scene_id", op);
+                    } else if scene
                         .as_ref()
                         .is_some_and(|scene| scene["type"] != "scene" && scene["type"] != "box")
                     {
@@ -204,13 +207,10 @@ impl Document {
                 let is_top_level = request["elements"]
                     .as_array()
                     .is_some_and(|list| list.iter().any(|element| element.get("id") == id));
+                let definitions = request["define"].clone();
                 let mut unknown = json!({});
-                edit(
-                    name,
-                    find(request, op, path, "id").unwrap_or(&mut unknown),
-                    is_top_level,
-                    op,
-                );
+                let element = find(request, op, path, "id").unwrap_or(&mut unknown);
+                edit(name, element, is_top_level, &definitions, op);
             }
         }
     }
@@ -254,8 +254,47 @@ fn find<'a>(
     None
 }
 
+fn is_use(element: &Value) -> bool {
+    !element["use"].is_null()
+}
+
+/// Rejects the op `name`, which reads fields that the element may take from its definition.
+fn reject_use(name: &str, field: &str, op: &mut Fields<'_>) {
+    let message = format!(
+        "{name} does not apply to an element with `use`: change its definition, or use set_fields"
+    );
+    op.reject(field, ViolationCode::Conflict, message);
+}
+
+/// Whether a variant of `item` sets or removes `field`.
+fn varies(item: &Value, field: &str) -> bool {
+    let mut variants = item["variants"].as_array().into_iter().flatten();
+    variants.any(|variant| variant.get(field).is_some())
+}
+
+/// Whether `item` may take `field` from a variant or a definition.
+fn inherits(item: &Value, field: &str, definitions: &Value) -> bool {
+    let used = |user: &Value| definitions.get(user["use"].as_str()?);
+    // A stored request may have a cycle.
+    let mut chain =
+        std::iter::successors(used(item), |definition| used(definition)).take(MAX_NESTING);
+    varies(item, field)
+        || item.get(field).is_none()
+            && chain.any(|definition| !definition[field].is_null() || varies(definition, field))
+}
+
 /// Applies an op that changes one element.
-fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>) {
+fn edit(
+    name: &str,
+    element: &mut Value,
+    is_top_level: bool,
+    definitions: &Value,
+    op: &mut Fields<'_>,
+) {
+    let reads_fields = name.ends_with("_element");
+    if reads_fields && is_use(element) {
+        reject_use(name, "id", op);
+    }
     let kinds: &[&str] = match name {
         "swap_source" => &["video", "audio", "image", "media"],
         "trim_element" => &["video", "audio", "media"],
@@ -325,7 +364,7 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
         }
     }
     let is_placeholder = |value: &Value| value.as_str().is_some_and(|text| text.contains("{{"));
-    if name.ends_with("_element")
+    if reads_fields
         && let Some(field) = fields.keys().find(|field| {
             is_placeholder(&element[field]) || is_placeholder(&element[field]["offset"])
         })
@@ -336,6 +375,16 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
             format!("the element's {field} is a placeholder: change the value, or use set_fields"),
         );
     }
+    // These decide whether a trim removes the duration.
+    let deciding: &[&str] = match name {
+        "trim_element" if !element["duration"].is_null() => &["loop", "hold", "freeze_at"],
+        _ => &[],
+    };
+    let changed = fields.keys().map(String::as_str);
+    let mut shared = changed
+        .chain(deciding.iter().copied())
+        .find(|field| varies(element, field))
+        .map(str::to_owned);
     // The motions and word times of a top-level element with a time in seconds are on the output timeline.
     let start = |time: &Value| {
         if time.is_null() {
@@ -352,10 +401,20 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
         } else {
             &[]
         };
-        for (list, names) in [
-            ("/motion", &["time"][..]),
-            ("/word_animation/words", word_times),
+        for (field, list, names) in [
+            ("motion", "/motion", &["time"][..]),
+            ("word_animation", "/word_animation/words", word_times),
         ] {
+            let mut items = element
+                .pointer(list)
+                .and_then(Value::as_array)
+                .into_iter()
+                .flatten();
+            let is_inherited =
+                |item: &Value| names.iter().any(|name| inherits(item, name, definitions));
+            if !names.is_empty() && (varies(element, field) || items.any(is_inherited)) {
+                shared.get_or_insert_with(|| field.to_owned());
+            }
             for item in element
                 .pointer_mut(list)
                 .and_then(Value::as_array_mut)
@@ -370,6 +429,13 @@ fn edit(name: &str, element: &mut Value, is_top_level: bool, op: &mut Fields<'_>
                 times.for_each(|(_, time)| shift(time, to - from));
             }
         }
+    }
+    if let Some(field) = shared.filter(|_| reads_fields) {
+        op.reject(
+            "id",
+            ViolationCode::Conflict,
+            format!("a variant or a definition sets the element's {field}: use set_fields"),
+        );
     }
     set(element, fields);
 }

@@ -17,6 +17,8 @@ mod csv_selection;
 mod date_tests;
 mod definitions;
 mod edit;
+#[cfg(test)]
+mod edit_tests;
 mod expand;
 #[cfg(test)]
 mod export_tests;
