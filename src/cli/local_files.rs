@@ -7,11 +7,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
+use framelane_model::template::Included;
+pub(super) use framelane_model::template::local_path;
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 use futures::TryStreamExt as _;
 use serde_json::{Value, json};
 use tokio_util::io::ReaderStream;
-use url::Url;
 
 use super::api::{Api, ApiError};
 use super::values::ValueFlags;
@@ -68,8 +69,13 @@ pub(super) async fn upload(
     Ok(serde_json::to_vec(&tree)?)
 }
 
-/// The file `composition`, whose content is `body`, the local files that it names, and the file of its values.
-pub(super) fn inputs(composition: &Path, body: &[u8], values: &ValueFlags) -> Vec<PathBuf> {
+/// The file `composition`, whose content is `body`, the files that it names or has included, and the file of its values.
+pub(super) fn inputs(
+    composition: &Path,
+    body: &[u8],
+    values: &ValueFlags,
+    included: &Included,
+) -> Vec<PathBuf> {
     let mut tree = serde_json::from_slice(body).unwrap_or_default();
     let named = local_fields(&mut tree, composition)
         .into_iter()
@@ -77,6 +83,7 @@ pub(super) fn inputs(composition: &Path, body: &[u8], values: &ValueFlags) -> Ve
     named
         .chain([composition.to_owned()])
         .chain(values.file().cloned())
+        .chain(super::includes::files(included, composition))
         .collect()
 }
 
@@ -122,6 +129,7 @@ pub(super) fn check(composition: &Path, json: &Json) -> anyhow::Result<(Json, Ve
     Ok((Json::parse(&serde_json::to_vec(&tree)?)?, violations))
 }
 
+/// The fields of an expanded composition that name local files.
 pub(super) fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<LocalField<'a>> {
     let directory = composition.parent().unwrap_or(Path::new(""));
     let mut fields = Vec::new();
@@ -152,19 +160,6 @@ pub(super) fn local_fields<'a>(tree: &'a mut Value, composition: &Path) -> Vec<L
         }
     }
     fields
-}
-
-/// `None` for empty text and for URLs of other schemes than `file`.
-pub(super) fn local_path(text: &str) -> Option<PathBuf> {
-    match Url::parse(text) {
-        Ok(url) if url.scheme() == "file" => {
-            Some(url.to_file_path().unwrap_or_else(|()| text.into()))
-        }
-        // A file name with a colon, such as `take:2.mp4`.
-        Ok(url) if url.cannot_be_a_base() && url.scheme() != "data" => Some(text.into()),
-        Err(url::ParseError::RelativeUrlWithoutBase) if !text.is_empty() => Some(text.into()),
-        _ => None,
-    }
 }
 
 fn content_type(file: &Path) -> anyhow::Result<&'static str> {

@@ -226,6 +226,10 @@ impl Backend for Local {
         Ok(table)
     }
 
+    fn included(&self, file: &Path) -> anyhow::Result<Value> {
+        super::includes::read(&self.resolve(file)?)
+    }
+
     fn list(&self, path: &str) -> Option<Value> {
         const MAX_ENTRIES: usize = 500;
         let directory = self.resolve(&local_path(path)?).ok()?;

@@ -26,6 +26,7 @@ mod fonts;
 mod gallery;
 mod handover;
 mod heap;
+mod includes;
 mod jobs;
 mod keys;
 mod local_files;

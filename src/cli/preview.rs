@@ -12,7 +12,8 @@ use framelane_model::template::Missing;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};
-use super::values::{ValueFlags, add_warnings, blame, locate_warnings};
+use super::includes;
+use super::values::{Loaded, ValueFlags, add_warnings, blame, locate_warnings};
 
 pub(super) fn run(
     file: &Path,
@@ -21,8 +22,13 @@ pub(super) fn run(
     flags: &ApiFlags,
     values: &ValueFlags,
 ) -> anyhow::Result<ExitCode> {
-    let (body, expanded) = values.load(file, Missing::Example)?;
-    super::render::check_place(output, &super::local_files::inputs(file, &body, values))?;
+    let Loaded {
+        body,
+        expanded,
+        included,
+    } = values.load(file, Missing::Example)?;
+    let inputs = super::local_files::inputs(file, &body, values, &included);
+    super::render::check_place(output, &inputs)?;
     let mut body: Value =
         serde_json::from_slice(&body).context("the composition is not valid JSON")?;
     if let Some(composition) = body.as_object_mut() {
@@ -53,6 +59,7 @@ pub(super) fn run(
                 .await?;
             locate_warnings(&mut preview, expanded.as_ref());
             add_warnings(&mut preview, expanded.as_ref());
+            includes::name_in_warnings(&mut preview, &included);
             for warning in preview["warnings"].as_array().into_iter().flatten() {
                 errln!("warning: {}", describe(warning));
             }
@@ -67,6 +74,6 @@ pub(super) fn run(
             if let Some(super::api::ApiError(response)) = error.downcast_mut() {
                 super::api::quote_phrase(response, &body);
             }
-            blame(error, expanded.as_ref())
+            includes::name_in_error(blame(error, expanded.as_ref()), &included)
         })
 }

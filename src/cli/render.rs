@@ -14,8 +14,9 @@ use serde_json::Value;
 
 use super::api::{Api, ApiError, ApiFlags, describe, quote_phrase};
 use super::captions;
+use super::includes;
 use super::progress::{self, RenderProgress};
-use super::values::{ValueFlags, add_warnings, blame, locate_warnings};
+use super::values::{Loaded, ValueFlags, add_warnings, blame, locate_warnings};
 use crate::composition::Json;
 use crate::output::Container;
 
@@ -61,35 +62,39 @@ pub(super) fn run(
         !json || !is_stdout(output),
         "--json and -o - both write to stdout; write the output to a file"
     );
-    let outcome = values
-        .load(file, Missing::Reject)
-        .and_then(|(body, expanded)| {
-            let body = with_format(with_window(body, window)?, output)?;
-            let inputs = super::local_files::inputs(file, &body, values);
-            check_place(output, &inputs)?;
-            let subtitles = captions::path_beside(output);
-            if let Some(subtitles) = &subtitles
-                && captions::are_requested(&serde_json::from_slice(&body).unwrap_or_default())
-            {
-                check_place(subtitles, &inputs)?;
+    let outcome = values.load(file, Missing::Reject).and_then(|loaded| {
+        let Loaded {
+            body,
+            expanded,
+            included,
+        } = loaded;
+        let body = with_format(with_window(body, window)?, output)?;
+        let inputs = super::local_files::inputs(file, &body, values, &included);
+        check_place(output, &inputs)?;
+        let subtitles = captions::path_beside(output);
+        if let Some(subtitles) = &subtitles
+            && captions::are_requested(&serde_json::from_slice(&body).unwrap_or_default())
+        {
+            check_place(subtitles, &inputs)?;
+        }
+        let subtitles =
+            subtitles.filter(|file| !inputs.iter().any(|input| is_same_file(input, file)));
+        let speech = serde_json::from_slice::<Value>(&body)
+            .map_or(SpeechUse::ALL, |request| SpeechUse::of(&request));
+        let outcome = flags.run(speech, async |api| {
+            let body = super::local_files::upload(api, file, body, json).await?;
+            let mut render = render_to(api, body, output, json).await?;
+            captions::save(api, &render["output"], subtitles.as_deref()).await?;
+            if !json {
+                locate_warnings(&mut render, expanded.as_ref());
             }
-            let subtitles =
-                subtitles.filter(|file| !inputs.iter().any(|input| is_same_file(input, file)));
-            let speech = serde_json::from_slice::<Value>(&body)
-                .map_or(SpeechUse::ALL, |request| SpeechUse::of(&request));
-            let outcome = flags.run(speech, async |api| {
-                let body = super::local_files::upload(api, file, body, json).await?;
-                let mut render = render_to(api, body, output, json).await?;
-                captions::save(api, &render["output"], subtitles.as_deref()).await?;
-                if !json {
-                    locate_warnings(&mut render, expanded.as_ref());
-                }
-                add_warnings(&mut render, expanded.as_ref());
-                report(&render, output, json);
-                Ok(ExitCode::SUCCESS)
-            });
-            outcome.map_err(|error| blame(error, expanded.as_ref()))
+            add_warnings(&mut render, expanded.as_ref());
+            includes::name_in_warnings(&mut render, &included);
+            report(&render, output, json);
+            Ok(ExitCode::SUCCESS)
         });
+        outcome.map_err(|error| includes::name_in_error(blame(error, expanded.as_ref()), &included))
+    });
     if json
         && let Err(error) = &outcome
         && let Some(ApiError(body)) = error.downcast_ref()

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::ConfigFlags;
 use super::api::ApiError;
-use super::values::ValueFlags;
+use super::values::{Loaded, ValueFlags};
 use crate::composition::{self, Violation, Warning};
 use crate::render::text::TextEngine;
 
@@ -18,7 +18,11 @@ fn findings(
     values: &ValueFlags,
 ) -> anyhow::Result<(Vec<Violation>, Vec<Warning>)> {
     let settings = flags.load()?;
-    let (body, expanded) = match values.load(
+    let Loaded {
+        body,
+        expanded,
+        included,
+    } = match values.load(
         file,
         if values.is_empty() {
             Missing::Sample
@@ -52,7 +56,7 @@ fn findings(
     };
     let expanded = expanded.or_else(plain);
     let expanded = expanded.unwrap_or_else(|| Expanded::verbatim(tree.into_owned(), Vec::new()));
-    let (violations, mut warnings) = match validated {
+    let (mut violations, mut warnings) = match validated {
         Ok(composition::Validated {
             mut composition,
             warnings,
@@ -71,6 +75,12 @@ fn findings(
         ),
     };
     warnings.retain(|warning| !warning.fails);
+    for violation in &mut violations {
+        included.locate(&mut violation.path, &mut violation.message);
+    }
+    for warning in &mut warnings {
+        included.locate(&mut warning.path, &mut warning.message);
+    }
     Ok((violations, warnings))
 }
 

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use framelane_model::template::{
-    Expanded, FilteredRows, Missing, RowOptions, Template, UnfilledFields, Values,
+    Expanded, FilteredRows, Included, Missing, RowOptions, Template, UnfilledFields, Values,
 };
 use serde_json::{Value, json};
 
 use super::api::{ApiError, describe};
 use super::envelope::json_rows;
+use super::includes;
 use super::local_files::local_path;
 use crate::composition::{
     Dialect, Json, Limits, Violation, ViolationCode, Warning, WarningCode, validate_request,
@@ -65,6 +66,14 @@ pub(super) struct TableFlags<'a> {
     pub(super) rows_at: Option<&'a str>,
     pub(super) sheet: Option<&'a str>,
     pub(super) filtered_rows: Option<&'a str>,
+}
+
+/// A composition's file, ready to be sent.
+pub(super) struct Loaded {
+    pub(super) body: Vec<u8>,
+    /// `None`: it is no template.
+    pub(super) expanded: Option<Expanded>,
+    pub(super) included: Included,
 }
 
 fn pair(text: &str) -> Result<(String, String), &'static str> {
@@ -317,17 +326,30 @@ impl ValueFlags {
     }
 
     /// The composition in `file`, with its expansion if it is a template.
-    pub(super) fn load(
-        &self,
-        file: &Path,
-        missing: Missing,
-    ) -> anyhow::Result<(Vec<u8>, Option<Expanded>)> {
-        let body = super::read(file)?;
+    pub(super) fn load(&self, file: &Path, missing: Missing) -> anyhow::Result<Loaded> {
+        let mut body = super::read(file)?;
         // The server reports malformed JSON.
-        let request = Json::parse(&body).map(Json::into_value).unwrap_or_default();
-        if !request.is_object() || self.is_empty() && !Template::is_needed_for(&request) {
-            return Ok((body, None));
+        let mut request = Json::parse(&body).map(Json::into_value).unwrap_or_default();
+        let has_include = request.get("include").is_some();
+        let included = includes::merge(&mut request, file)?;
+        let mut expanded = None;
+        if request.is_object() && (!self.is_empty() || Template::is_needed_for(&request)) {
+            let expansion = self
+                .expanded(request, missing)
+                .map_err(|error| includes::name_in_error(error, &included))?;
+            body = serde_json::to_vec(expansion.as_request().value())?;
+            expanded = Some(expansion);
+        } else if has_include {
+            body = serde_json::to_vec(&request)?;
         }
+        Ok(Loaded {
+            body,
+            expanded,
+            included,
+        })
+    }
+
+    fn expanded(&self, request: Value, missing: Missing) -> anyhow::Result<Expanded> {
         let template = Template::new(request, Dialect::Native).map_err(invalid)?;
         let unused = self.table(&template, None, MainTable::Lists);
         anyhow::ensure!(
@@ -360,8 +382,7 @@ impl ValueFlags {
                 return Err(invalid(failures));
             }
         }
-        let body = serde_json::to_vec(expanded.as_request().value())?;
-        Ok((body, Some(expanded)))
+        Ok(expanded)
     }
 }
 

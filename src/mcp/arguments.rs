@@ -1,10 +1,9 @@
 //! The tool list, and the arguments of a call.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use framelane_model::composition::{ViolationCode, is_media_field};
-use framelane_model::template::{Choices, Fields, Values};
+use framelane_model::composition::ViolationCode;
+use framelane_model::template::{Fields, Values};
 use rmcp::model::Tool;
 use serde_json::{Value, json};
 
@@ -93,118 +92,6 @@ pub(crate) fn read(tool: &'static Tool, mut arguments: Values) -> anyhow::Result
     }
     fields.finish().map_err(|details| ApiError(json!({"error": {"code": "validation_failed", "message": "Invalid arguments.", "details": details}})))?;
     Ok(arguments)
-}
-
-/// An argument that may name local files.
-pub(crate) enum Media<'a> {
-    Url(&'a mut Value),
-    /// An expression whose result reaches a media field. Values are never scanned for placeholders.
-    Expression(&'a mut String),
-}
-
-/// Collects the media URLs at any depth of `value`. `variables` gives the types of `values` and `rows`.
-/// Returns the names that its media fields choose between, for an outer `let` or repeat to resolve.
-pub(crate) fn media<'a>(
-    value: &'a mut Value,
-    variables: &Value,
-    urls: &mut Vec<Media<'a>>,
-) -> BTreeSet<String> {
-    let own = value.get("variables").cloned();
-    let variables = own.as_ref().unwrap_or(variables);
-    let mut chosen = BTreeSet::new();
-    let mut definitions = BTreeMap::new();
-    match value {
-        Value::Array(items) => {
-            chosen.extend(
-                items
-                    .iter_mut()
-                    .flat_map(|item| media(item, variables, urls)),
-            );
-        }
-        Value::Object(fields) => {
-            for (name, value) in fields {
-                match name.as_str() {
-                    "metadata" => {}
-                    "variables" => declared(value, urls),
-                    "values" | "rows" => typed(value, &json!({"fields": variables}), urls),
-                    "let" => {
-                        let names = value.as_object_mut().into_iter().flatten();
-                        definitions.extend(names.map(|(name, source)| (name.clone(), source)));
-                    }
-                    "repeat" => {
-                        let alias = value["as"].as_str().map(str::to_owned);
-                        definitions.extend(alias.zip(value.get_mut("over")));
-                    }
-                    _ if is_media_field(name) => {
-                        if value.as_str().is_some_and(|url| !url.contains("{{")) {
-                            urls.push(Media::Url(value));
-                        } else if let Value::String(text) = value
-                            && let Some(choices) = Choices::of_field(text)
-                        {
-                            chosen.extend(choices.names);
-                            urls.push(Media::Expression(text));
-                        }
-                    }
-                    _ => chosen.extend(media(value, variables, urls)),
-                }
-            }
-        }
-        _ => {}
-    }
-    let mut pending = Vec::from_iter(std::mem::take(&mut chosen));
-    while let Some(name) = pending.pop() {
-        if let Some(Value::String(text)) = definitions.remove(&name) {
-            pending.extend(Choices::of_expression(text).names);
-            urls.push(Media::Expression(text));
-        } else {
-            chosen.insert(name);
-        }
-    }
-    chosen
-}
-
-/// The URLs among the defaults and examples of declarations.
-fn declared<'a>(variables: &'a mut Value, urls: &mut Vec<Media<'a>>) {
-    for (_, variable) in variables.as_object_mut().into_iter().flatten() {
-        let declaration = variable.clone();
-        for (name, value) in variable.as_object_mut().into_iter().flatten() {
-            match name.as_str() {
-                "default" | "example" => typed(value, &declaration, urls),
-                "fields" => declared(value, urls),
-                _ => {}
-            }
-        }
-    }
-}
-
-/// The URLs in the value of a variable.
-fn typed<'a>(value: &'a mut Value, declaration: &Value, urls: &mut Vec<Media<'a>>) {
-    if declaration["type"] == "list" {
-        crate::clients::unquote(value);
-    }
-    let fields = declaration["fields"].as_object().into_iter().flatten();
-    let mut required = fields.filter(|(_, field)| field.get("default").is_none());
-    // A scalar is the only required field of its item.
-    let declaration = match required.next() {
-        Some((_, field))
-            if value.is_string()
-                && !value
-                    .as_str()
-                    .is_some_and(|text| text.starts_with(['[', '@'])) =>
-        {
-            field
-        }
-        _ => declaration,
-    };
-    match value {
-        Value::Array(items) => items
-            .iter_mut()
-            .for_each(|item| typed(item, declaration, urls)),
-        Value::Object(fields) => fields
-            .iter_mut()
-            .for_each(|(name, value)| typed(value, &declaration["fields"][name], urls)),
-        _ => urls.extend((declaration["type"] == "url").then_some(Media::Url(value))),
-    }
 }
 
 #[cfg(test)]

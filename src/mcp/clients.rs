@@ -29,7 +29,7 @@ static TYPED: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
             || types.any(|kind| !["string", "null"].contains(&kind))
             || alternatives.any(is_typed)
     }
-    let others = "element fields render_request by accepted_version at contact_sheet max_cells dry_run repeat values variables";
+    let others = "element fields render_request by accepted_version at contact_sheet max_cells dry_run repeat values variables include";
     let mut names: BTreeSet<String> = others.split(' ').map(str::to_owned).collect();
     let schema = json_schema();
     let mut pending = vec![&schema];
@@ -98,7 +98,7 @@ fn is_empty(value: &Value) -> bool {
 }
 
 /// Replaces a string of JSON by its value.
-pub(crate) fn unquote(value: &mut Value) {
+fn unquote(value: &mut Value) {
     while let Some(Ok(parsed)) = value.as_str().map(serde_json::from_str) {
         *value = parsed;
     }

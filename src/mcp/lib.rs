@@ -3,6 +3,7 @@
 
 mod arguments;
 mod clients;
+mod local_files;
 mod manual;
 mod previews;
 mod tools;
@@ -73,6 +74,14 @@ pub trait Backend: Send + Sync + 'static {
         _sheet: Option<&str>,
         _filtered_rows: Option<&str>,
     ) -> anyhow::Result<Value> {
+        anyhow::bail!("this server has no local files")
+    }
+
+    /// The JSON in the local file that a template includes.
+    ///
+    /// # Errors
+    /// It cannot be read.
+    fn included(&self, _file: &std::path::Path) -> anyhow::Result<Value> {
         anyhow::bail!("this server has no local files")
     }
 

@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use axum::http::Method;
-use framelane_model::template::Choices;
+use framelane_model::template::Declarations;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};
 
-use crate::arguments::Media;
-use crate::{ApiError, Backend, Call, arguments, manual, previews, text};
+use crate::{ApiError, Backend, Call, local_files, manual, previews, text};
 
 /// Shorter than the request timeouts of common clients.
 const WAIT_SECONDS: u32 = 25;
@@ -49,16 +48,23 @@ pub(crate) async fn run<B: Backend>(
         .map_or_else(String::new, |version| format!("&version={version}"));
     let full = format!("{project}?view=full{version}");
     if B::HAS_FILES {
+        local_files::merge_includes(api, &mut arguments)?;
         let has_values = !arguments["values"].is_null() || !arguments["rows"].is_null();
-        let variables = if has_values {
-            get(api, &full).await?["variables"].take()
+        let mut stored = if has_values || local_files::has_values(&arguments["ops"]) {
+            get(api, &full).await?
         } else {
             Value::Null
         };
-        let mut urls = Vec::new();
-        arguments::media(&mut arguments, &variables, &mut urls);
-        for url in urls {
-            upload(api, url, |_| true).await?;
+        let variables = take(&mut stored, "variables");
+        if let Some(Value::Array(ops)) = arguments.get_mut("ops") {
+            let request = take(&mut stored, "render_request");
+            local_files::upload_for_ops(api, ops, request).await?;
+        } else {
+            let declarations = Declarations {
+                variables: &variables,
+                ..Declarations::of(&stored["render_request"])
+            };
+            local_files::upload(api, &mut arguments, declarations, |_| true).await?;
         }
         read_tables(api, &mut arguments, &variables)?;
     }
@@ -169,30 +175,6 @@ fn read_tables(api: &impl Backend, arguments: &mut Value, variables: &Value) -> 
     Ok(())
 }
 
-/// Uploads the files of a media field or value that are allowed: itself, or those that its expression chooses between.
-async fn upload(
-    api: &impl Backend,
-    media: Media<'_>,
-    is_allowed: fn(&str) -> bool,
-) -> anyhow::Result<()> {
-    match media {
-        Media::Url(url) if url.as_str().is_some_and(is_allowed) => api.upload(url).await?,
-        Media::Url(_) => {}
-        Media::Expression(text) => {
-            let mut literals = Choices::of_expression(text).literals;
-            literals.retain(|(_, literal)| is_allowed(literal));
-            for (range, literal) in literals.into_iter().rev() {
-                let mut url = json!(literal);
-                api.upload(&mut url).await?;
-                if url != literal {
-                    text.replace_range(range, &url.to_string());
-                }
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Stores a new version of a project whose local files have changed, unless the `arguments` ask for an earlier one.
 async fn refresh(api: &impl Backend, project: &str, arguments: &mut Value) -> anyhow::Result<()> {
     let path = format!("{project}?view=full");
@@ -205,13 +187,10 @@ async fn refresh(api: &impl Backend, project: &str, arguments: &mut Value) -> an
     }
     loop {
         let mut request = stored["render_request"].clone();
-        let mut urls = Vec::new();
-        arguments::media(&mut request, &Value::Null, &mut urls);
         // A path that another client has stored must not make this one upload its files.
         let is_remote = |url: &str| url.starts_with("http://") || url.starts_with("https://");
-        for url in urls {
-            upload(api, url, is_remote).await?;
-        }
+        let declarations = Declarations::of(&stored["render_request"]);
+        local_files::upload(api, &mut request, declarations, is_remote).await?;
         if request == stored["render_request"] {
             break;
         }
@@ -450,9 +429,8 @@ mod tests {
     async fn the_allowed_files_of_a_choice_are_uploaded() {
         let mut element =
             json!({"source_url": "{{ 'a' if plan == 'pro' else ['b', 'denied'][n] }}"});
-        let mut urls = Vec::new();
-        arguments::media(&mut element, &Value::Null, &mut urls);
-        upload(&Files, urls.remove(0), |url| url != "denied")
+        let none = Declarations::of(&Value::Null);
+        local_files::upload(&Files, &mut element, none, |url| url != "denied")
             .await
             .unwrap();
         assert_eq!(
@@ -468,11 +446,28 @@ mod tests {
             json!({"let": {"plain": a, "logo": "{{ own or plain }}", "title": "'c'", "font_url": "d"}, "elements": [image]})
         };
         let mut request = template("'a'", "'b'");
-        let mut urls = Vec::new();
-        arguments::media(&mut request, &Value::Null, &mut urls);
-        for url in urls {
-            upload(&Files, url, |_| true).await.unwrap();
-        }
+        let none = Declarations::of(&Value::Null);
+        local_files::upload(&Files, &mut request, none, |_| true)
+            .await
+            .unwrap();
         assert_eq!(request, template(r#""http://a/a""#, r#""http://a/b""#));
+    }
+
+    #[tokio::test]
+    async fn an_op_uploads_the_values_of_url_parameters() {
+        let card = json!({"variables": {"photo": {"type": "url"}, "title": {"type": "text"}}});
+        let ops = |photo: &str| {
+            let values = json!({"photo": photo, "title": "b"});
+            [
+                json!({"op": "add_element", "element": {"id": "one", "use": "card", "values": values}}),
+                json!({"op": "set_fields", "id": "one", "fields": {"values": values}}),
+            ]
+        };
+        let mut sent = ops("a");
+        let stored = json!({"define": {"card": card}});
+        local_files::upload_for_ops(&Files, &mut sent, stored)
+            .await
+            .unwrap();
+        assert_eq!(sent, ops("http://a/a"));
     }
 }

@@ -209,6 +209,58 @@ async fn local_paths_pass_through_let_and_nested_repeats() -> Result<()> {
 }
 
 #[tokio::test]
+async fn paths_are_found_in_included_definitions_variants_and_values() -> Result<()> {
+    let plan = json!({"type": "enum", "options": ["red", "blue"]});
+    let elements = json!([
+        {"use": "tile", "x": 2, "values": {"photo": "photos/{{plan}}.png"}},
+        {"use": "tile", "x": 6},
+        {"use": "badge", "x": 10},
+        {"use": "tile", "x": 14, "variants": [{"if": "plan == 'blue' and canvas.square", "source_url": "{{ 'photos/red.png' }}"}]},
+    ]);
+    let directory = Directory::new(json!({"plan": plan}), elements).await?;
+    let mut template: Value = serde_json::from_slice(&fs::read(directory.file("template.json"))?)?;
+    template["include"] = json!(["photos/kit.json"]);
+    fs::write(directory.file("template.json"), template.to_string())?;
+    let mut kit = json!({"define": {
+        "tile": {"variables": {"photo": {"type": "url", "default": "blue.png"}}, "type": "image", "source_url": "{{photo}}", "width": 4, "duration": 1},
+        "badge": {"use": "tile", "values": {"photo": "./{{plan}}.png"}},
+    }});
+    let kit_file = directory.file("photos/kit.json");
+    fs::write(&kit_file, kit.to_string())?;
+    let rows = json!([{"name": "0", "plan": "red"}, {"name": "1", "plan": "blue"}]);
+    directory.expect(BATCH, &rows, "2 rendered").await?;
+    let single = "render template.json --values rows.json -o out/single.png";
+    directory.expect(single, &rows[1], "written").await?;
+    for (name, expected) in [("0", "rbrb"), ("1", "bbbr"), ("single", "bbbr")] {
+        let frame = image::open(directory.file(&format!("out/{name}.png")))?.to_rgb8();
+        let tiles = [2, 6, 10, 14].map(|x| match frame.get_pixel(x, 8).0 {
+            [200..=255, _, _] => 'r',
+            [_, _, 200..=255] => 'b',
+            _ => '?',
+        });
+        assert_eq!(String::from_iter(tiles), expected, "{name}");
+    }
+
+    let overwrite = "preview template.json --values rows.json --at 0 -o photos/kit.json";
+    directory
+        .expect(overwrite, &rows[0], "would overwrite the input")
+        .await?;
+    kit["define"]["badge"]["variables"] =
+        json!({"plan": {"type": "enum", "options": ["red"], "default": "red"}});
+    fs::write(&kit_file, kit.to_string())?;
+    directory
+        .expect(BATCH, &rows, "for a parameter of the type url")
+        .await?;
+    kit["define"]["tile"]["widht"] = 4.into();
+    fs::write(&kit_file, kit.to_string())?;
+    for message in ["define.tile.widht: ", "(in `photos/kit.json`)"] {
+        directory.expect(BATCH, &rows, message).await?;
+        directory.expect(single, &rows[0], message).await?;
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_duplicate_keeps_its_number_whichever_rows_are_rendered() -> Result<()> {
     let image = json!({"type": "image", "source_url": "{{photo}}", "duration": 1});
     let directory = Directory::new(json!({"photo": {"type": "url"}}), json!([image])).await?;

@@ -8,16 +8,17 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::{
-    Extreme, FileName, InvalidRows, Missing, Packed, Reading, Row, RowOptions, RowSource, Table,
-    Template, Triage, Values, number_duplicates,
+    Extreme, FileName, Included, InvalidRows, Missing, Packed, Reading, Row, RowOptions, RowSource,
+    Spelling, Table, Template, Triage, Values, number_duplicates,
 };
 use framelane_types::without_bidi_controls;
 use serde_json::{Value, json};
 
-use super::paths::ComputedPaths;
+use super::paths::{ComputedPaths, written_fields};
 use super::{BatchCall, print_warnings};
 use crate::cli::api::{ApiError, quote_phrase};
 use crate::cli::envelope::json_rows;
+use crate::cli::includes;
 use crate::cli::local_files::{PLACEHOLDER, check, local_fields, local_path};
 use crate::cli::values::{MainTable, anchor, confine, expand, invalid, refused};
 use crate::composition::{Dialect, Json, Violation, ViolationCode, Warning, WarningCode};
@@ -28,6 +29,7 @@ const MAX_NAME_BYTES: usize = 255;
 /// A valid template with its rows. All local paths in it are absolute.
 pub(super) struct Input {
     request: Value,
+    pub(super) included: Included,
     template: Template,
     values: Arc<Values>,
     numbers_duplicates: bool,
@@ -62,6 +64,7 @@ impl Input {
                 Missing::Reject,
             );
             crate::cli::values::locate_warnings(&mut render, expanded.ok().as_ref());
+            includes::name_in_warnings(&mut render, &self.included);
         }
         render["warnings"].as_array().cloned().unwrap_or_default()
     }
@@ -105,7 +108,9 @@ impl Input {
         let mut request = request
             .with_context(|| format!("`{}` is not valid JSON", call.template.display()))?
             .into_value();
-        let template = Template::new(request.clone(), Dialect::Native).map_err(invalid)?;
+        let included = includes::merge(&mut request, &call.template)?;
+        let template = Template::new(request.clone(), Dialect::Native)
+            .map_err(|found| includes::name_in_error(invalid(found), &included))?;
         each_url(&mut request, &template, &mut |url| {
             anchor(url, &call.template);
         });
@@ -154,7 +159,10 @@ impl Input {
             {
                 Ok(output) => *slot = output,
                 Err(found) => {
-                    let found = found.into_iter().map(|one| paths.blame(one)).collect();
+                    let mut found = Vec::from_iter(found.into_iter().map(|one| paths.blame(one)));
+                    for one in &mut found {
+                        included.locate(&mut one.path, &mut one.message);
+                    }
                     triage.reject(
                         (index, &table.rows[index]),
                         found,
@@ -172,6 +180,7 @@ impl Input {
         }
         Ok(Self {
             request,
+            included,
             template,
             values,
             numbers_duplicates: call.number_duplicates,
@@ -276,12 +285,14 @@ impl Input {
     ) -> anyhow::Result<()> {
         std::fs::create_dir_all(directory)
             .with_context(|| format!("failed to create `{}`", directory.display()))?;
+        let included = includes::files(&self.included, &call.template);
         let files: BTreeSet<_> = self
             .outputs
             .iter()
             .flat_map(|output| &output.files)
             .chain([&call.template, &call.rows])
             .chain(call.values.file())
+            .chain(&included)
             .collect();
         let inputs: BTreeSet<_> = files
             .into_iter()
@@ -341,15 +352,11 @@ fn read_rows(
 
 /// Visits the URLs that the template itself has: in media fields, defaults and its own `values`.
 fn each_url(request: &mut Value, template: &Template, visit: &mut impl FnMut(&mut Value)) {
-    let fields = local_fields(request, Path::new("")).into_iter();
-    fields
-        .filter(|field| {
-            field
-                .value
-                .as_str()
-                .is_some_and(|text| !text.contains("{{"))
-        })
-        .for_each(|field| visit(field.value));
+    for field in written_fields(request) {
+        if field.spelling == Spelling::Literal {
+            visit(field.value);
+        }
+    }
     if let Some(Value::Object(values)) = request.get_mut("values") {
         template
             .urls(values)
@@ -394,15 +401,29 @@ fn each_default_url(
 
 fn output(template: &Template, values: Values, label: String) -> Result<Output, Vec<Violation>> {
     let expanded = expand(template, &[&values], Missing::Reject)?;
+    let mut composition = expanded.json.value().clone();
+    let fields = local_fields(&mut composition, Path::new(""));
+    // All paths that the CLI has found or computed are absolute.
+    if let Some(field) = fields.iter().find(|field| field.file.is_relative()) {
+        return Err(vec![Violation {
+            path: expanded.origin(&field.name).0,
+            code: ViolationCode::UnsupportedCombination,
+            message: format!(
+                "a batch cannot upload `{}`, because a definition builds the path from its own names; \
+                 build it in the use's values, for a parameter of the type url",
+                field.file.display()
+            ),
+            suggestion: None,
+        }]);
+    }
     let unreadable = check(Path::new(""), &expanded.json)
         .map(|(_, unreadable)| unreadable)
         .unwrap_or_default();
     if !unreadable.is_empty() {
         return Err(expanded.blame(unreadable));
     }
-    let mut composition = expanded.json.value().clone();
-    let fields = local_fields(&mut composition, Path::new("")).into_iter();
     let files: BTreeSet<_> = fields
+        .into_iter()
         .filter(|field| field.is_used)
         .map(|field| field.file)
         .collect();

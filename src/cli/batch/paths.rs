@@ -5,15 +5,28 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use framelane_model::template::{Missing, Template, Values};
+use framelane_model::template::{
+    Declarations, MediaField, Missing, Spelling, Template, Values, media_fields,
+};
 use serde_json::{Value, json};
 
-use crate::cli::local_files::local_fields;
+use crate::cli::local_files::local_path;
 use crate::cli::values::{anchor, expand};
 use crate::composition::{Dialect, Violation};
 
 /// With a repeat's level, the name for the ID that a formula's image has in the current copy.
 const COPY_ID: &str = "_local_copy_";
+/// The fields of a template that decide what an expression gives. The size is read as `canvas`.
+const SCOPE_FIELDS: [&str; 8] = [
+    "variables",
+    "values",
+    "let",
+    "locale",
+    "time_zone",
+    "width",
+    "height",
+    "aspect_ratio",
+];
 
 /// The fields of a template that were replaced.
 pub(super) struct ComputedPaths {
@@ -26,6 +39,7 @@ struct Field {
     variable: String,
     /// The field's path in the template.
     path: String,
+    pointer: String,
     /// A template with an image for each of the field's values, inside its conditions, names and repeats.
     formula: Template,
     storage: Storage,
@@ -51,23 +65,39 @@ impl ComputedPaths {
         let original = request.clone();
         let variables = &original["variables"];
         let mut fields = Vec::new();
-        for local in local_fields(request, Path::new("")) {
+        for local in written_fields(request) {
             let text = local.value.as_str().unwrap_or_default();
-            let enclosing = enclosing(&original, &local.name);
+            if variables.is_null() && original["define"].is_null()
+                || !matches!(local.spelling, Spelling::Choice | Spelling::Pattern)
+                || local_path(text).is_none()
+            {
+                continue;
+            }
+            let mut enclosing = enclosing(&original, &local.pointer);
+            // Each use has its own scope, so only the composition's names are the same in all of them.
+            if local.pointer.starts_with("/define/") {
+                let mut names = local.names_read().into_iter();
+                if names.any(|name| enclosing.iter().any(|outer| binds(outer, name))) {
+                    continue;
+                }
+                enclosing.clear();
+            }
             let repeats = enclosing.iter().map(|element| &element["repeat"]);
             let repeats = Vec::from_iter(repeats.filter(|repeat| !repeat.is_null()));
             let repeat = repeats.last().copied().unwrap_or(&Value::Null);
-            if variables.is_null()
-                || !text.contains("{{")
-                || is_url_variable(text, variables, repeat)
-            {
+            if is_url_variable(text, variables, repeat) {
                 continue;
             }
             let mut element = json!({"type": "image", "id": "path", "source_url": text});
             for outer in enclosing.iter().rev() {
                 element = json!({"type": "scene", "let": outer["let"], "if": outer["if"], "unless": outer["unless"], "repeat": outer["repeat"], "elements": [element]});
             }
-            let formula = json!({"variables": variables, "values": original["values"], "let": original["let"], "locale": original["locale"], "time_zone": original["time_zone"], "elements": [element]});
+            let mut formula = json!({"variables": {}, "elements": [element]});
+            for name in SCOPE_FIELDS {
+                if !original[name].is_null() {
+                    formula[name] = original[name].clone();
+                }
+            }
             let variable = format!("_local_path_{}", fields.len() + 1);
             let list = repeat["over"].as_str().unwrap_or_default();
             let (storage, expression) = match repeats.len() {
@@ -89,7 +119,8 @@ impl ComputedPaths {
             *local.value = format!("{{{{{expression}}}}}").into();
             fields.push(Field {
                 variable,
-                path: local.name.clone(),
+                path: local.path,
+                pointer: local.pointer,
                 formula: Template::new(formula, Dialect::Native)?.with_shared(Arc::clone(shared)),
                 storage,
             });
@@ -104,7 +135,7 @@ impl ComputedPaths {
                 }
                 Storage::Table => {
                     declarations[&field.variable] = json!({"type": "list", "default": [], "fields": {"id": {"type": "text"}, "url": url}});
-                    name_copies(request, &field.path);
+                    name_copies(request, &field.pointer);
                 }
             }
         }
@@ -202,18 +233,34 @@ fn collect_paths<'a>(container: &'a Value, paths: &mut BTreeMap<&'a str, Value>)
     }
 }
 
-fn indices(path: &str) -> impl Iterator<Item = usize> {
-    path.split(['[', ']']).filter_map(|part| part.parse().ok())
+/// The media fields of a template, without its own variables and values.
+pub(super) fn written_fields(request: &mut Value) -> Vec<MediaField<'_>> {
+    let mut fields = media_fields(request, Declarations::of(&Value::Null));
+    fields.retain(|field| {
+        !field.pointer.starts_with("/variables/") && !field.pointer.starts_with("/values/")
+    });
+    fields
 }
 
-/// Defines [`COPY_ID`] in each repeat around the field at `path`.
-fn name_copies(request: &mut Value, path: &str) {
-    let mut element = request;
+/// The pointers of the definition, elements and variant around the field at `pointer`, outermost first.
+fn outer_pointers(pointer: &str) -> impl Iterator<Item = &str> {
+    let outer = pointer.match_indices('/').map(|(end, _)| &pointer[..end]);
+    outer.filter(|outer| {
+        outer.rsplit_once('/').is_some_and(|(parent, key)| {
+            let is_list = parent.ends_with("/elements") || parent.ends_with("/variants");
+            parent == "/define" || is_list && key.parse::<usize>().is_ok()
+        })
+    })
+}
+
+/// Defines [`COPY_ID`] in each repeat around the field at `pointer`.
+fn name_copies(request: &mut Value, pointer: &str) {
     let mut outer = "'path'".to_owned();
     let mut level = 0;
-    for index in indices(path) {
-        element = &mut element["elements"][index];
-        if !element["repeat"].is_null() {
+    for pointer in outer_pointers(pointer) {
+        if let Some(element) = request.pointer_mut(pointer)
+            && !element["repeat"].is_null()
+        {
             level += 1;
             let name = format!("{COPY_ID}{level}");
             element["let"][&name] = format!("{outer} ~ '.' ~ loop.index").into();
@@ -222,15 +269,18 @@ fn name_copies(request: &mut Value, path: &str) {
     }
 }
 
-/// The element with the field at `path` and those around it, outermost first.
-fn enclosing<'a>(request: &'a Value, path: &str) -> Vec<&'a Value> {
-    let mut element = request;
-    let mut elements = Vec::new();
-    for index in indices(path) {
-        element = &element["elements"][index];
-        elements.push(element);
-    }
-    elements
+fn enclosing<'a>(request: &'a Value, pointer: &str) -> Vec<&'a Value> {
+    let outer = outer_pointers(pointer);
+    outer.filter_map(|outer| request.pointer(outer)).collect()
+}
+
+/// Whether a definition or an item gives `name` a meaning.
+fn binds(object: &Value, name: &str) -> bool {
+    let repeat = &object["repeat"];
+    object["variables"].get(name).is_some()
+        || object["let"].get(name).is_some()
+        || repeat["as"] == name
+        || name == "loop" && !repeat.is_null()
 }
 
 /// Whether `text` is just the placeholder of a `url` variable.

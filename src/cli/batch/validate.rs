@@ -77,12 +77,14 @@ fn other_row(finding: &Value) -> Option<usize> {
 
 /// A finding of the server in terms of the input's rows. `sent` has the index in the input of each row that was sent.
 fn restated(finding: &Value, sent: &[usize], input: &Input) -> Value {
+    let mut finding = finding.clone();
+    input.included.locate_json(&mut finding);
     let mut result = finding.clone();
     let renamed = |field: &str, position: usize, name: &str| -> Value {
         let text = finding[field].as_str().unwrap_or_default();
         text.replacen(&format!("rows[{position}]"), name, 1).into()
     };
-    if let Some(position) = other_row(finding)
+    if let Some(position) = other_row(&finding)
         && let Some(&index) = sent.get(position)
     {
         result["message"] = renamed("message", position, &input.table.row_name(index));

@@ -38,6 +38,7 @@ mod formulas;
 #[cfg(test)]
 mod graphics_tests;
 mod groups;
+mod includes;
 mod invalid_rows;
 mod item_columns;
 mod json_columns;
@@ -54,6 +55,7 @@ mod manifest;
 mod mapping;
 mod marks;
 mod masks;
+mod media_fields;
 mod notation;
 mod number_uses;
 mod numbers;
@@ -101,9 +103,11 @@ pub use expression::Choices;
 pub use extremes::Extreme;
 pub use fields::Fields;
 pub use file_names::{FileName, number_duplicates};
+pub use includes::Included;
 pub use invalid_rows::InvalidRows;
 pub use manifest::manifest_line;
 pub use mapping::{RowOptions, UnfilledFields};
+pub use media_fields::{Declarations, MediaField, Spelling, local_path, media_fields};
 pub use packed::{BatchJson, Packed};
 pub use reading::{Reading, RowSource};
 pub use table::ParsedRows;
@@ -191,6 +195,7 @@ impl Template {
     /// # Errors
     /// Invalid declarations, placeholders, conditions, repeats and field names, also in elements that a condition would drop.
     pub fn new(mut body: Value, dialect: Dialect) -> Result<Self, Vec<Violation>> {
+        includes::require_merged(&body)?;
         let mut errors = Vec::new();
         let mut take = |name| {
             body.as_object_mut()?

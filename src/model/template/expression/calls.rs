@@ -366,7 +366,8 @@ impl<'a> Call<'a> {
 fn check_argument(name: &str, parameter: &str, argument: &Typed<'_>) -> Result<(), Violation> {
     let ty = &argument.ty;
     match parameter {
-        "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" | "share" | "ratio" => {
+        "decimals" | "precision" | "count" | "length" | "leeway" | "maxsplit" | "share"
+        | "ratio" => {
             ty.require_number(parameter)?;
         }
         // Liquid's second argument is the ellipsis.

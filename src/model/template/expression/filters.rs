@@ -11,8 +11,8 @@ use serde_json::Value as Json;
 use super::calendar::{Moment, PARSE_FUEL};
 use super::context::{calendar, locale, to_json};
 use super::{
-    arithmetic, colors, comparisons, date_arithmetic, dates, functions, grouping, lists, sorting, strings,
-    thinning, times,
+    arithmetic, colors, comparisons, date_arithmetic, dates, functions, grouping, lists, sorting,
+    strings, thinning, times,
 };
 use crate::composition::WarningCode;
 use crate::template::format;
