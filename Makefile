@@ -222,7 +222,7 @@ pictures: setup-test speech ## regenerate the contact sheets, strips and illustr
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, elements, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
 	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY))$(FORMER),--bin s3)
 ifeq ($(ONLY),play)

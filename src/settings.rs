@@ -493,7 +493,7 @@ impl Default for Limits {
     fn default() -> Self {
         Self {
             body_bytes: ByteSize::mib(2),
-            elements: 500,
+            elements: 5000,
             duration: Duration::from_secs(3 * 3600),
             pixels: 33_177_600,
             render_pixels: 6_000_000_000_000,

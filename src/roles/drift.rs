@@ -268,7 +268,7 @@ mod tests {
         let tables = BTreeMap::from(tables.map(|(address, table)| (address.to_owned(), table)));
 
         let expected = json!({
-            "limits.elements": {"a": "500", "b": "7", "c": "500"},
+            "limits.elements": {"a": "5000", "b": "7", "c": "5000"},
             "quota.workspaces.films.render_minutes": {"a": "unset", "b": "5", "c": "unset"},
             "retention.assets": {"a": table(&one)["retention.assets"], "b": "30days"},
             "retention.jobs": {

@@ -6,6 +6,7 @@ from pathlib import Path
 import batch
 import cache
 import denoise
+import elements
 import everyday
 import exports
 import fields
@@ -104,6 +105,7 @@ def main() -> None:
     single = {"batch": batch.measure, "graphics": graphics.measure, "layout": layout.measure, "voices": voices.measure}
     single["window"] = window.measure
     single["uses"] = uses.measure
+    single["elements"] = elements.measure
     single["denoise"] = denoise.measure
     single["morph"] = morph.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}

@@ -25,7 +25,7 @@ pub struct Limits {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            elements: 500,
+            elements: 5000,
             duration: MediaTime::new(3 * 3600, 1),
             pixels: 33_177_600,
             render_pixels: 6_000_000_000_000,
@@ -72,11 +72,11 @@ mod tests {
     #[test]
     fn lists_are_limited_except_in_stored_requests() {
         let clip = |field: &str, kind| json!({"elements": [{"type": "video", "source_url": "http://a/", field: vec![json!({"type": kind}); 101]}]});
-        let transitions = json!({"duration": 1, "transitions": vec![json!({"type": "fade", "duration": 1}); 2001]});
+        let transitions = json!({"duration": 1, "transitions": vec![json!({"type": "fade", "duration": 1}); 20_001]});
         for (body, path, limit) in [
             (clip("motion", "fade"), "elements[0].motion", "100"),
             (clip("effects", "vhs"), "elements[0].effects", "100"),
-            (transitions, "transitions", "2000"),
+            (transitions, "transitions", "20000"),
         ] {
             let json = Json::parse(body.to_string().as_bytes()).unwrap();
             let violations = validate(&json, &Limits::default()).unwrap_err();

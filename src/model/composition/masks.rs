@@ -29,10 +29,11 @@ impl Element {
 
 impl Composition {
     pub(crate) fn mask_of(&self, element: &Element) -> Option<&Element> {
-        element.mask_id()?;
+        let mask = self.element(element.mask_id()?)?;
         // A worker writes plans, so the ID could name an ancestor or a shared mask.
-        self.children(element.common().parent)
-            .find(|sibling| sibling.masked_element() == Some(element.index))
+        let is_own = mask.common().parent == element.common().parent
+            && mask.masked_element() == Some(element.index);
+        is_own.then_some(mask)
     }
 
     /// Whether an element is a mask or inside one, and so never on the canvas.

@@ -1,5 +1,7 @@
 //! Which files a composition needs, and the fields that name them.
 
+use std::collections::{HashMap, HashSet};
+
 use serde::{Deserialize, Serialize};
 
 use super::{Composition, Element, ElementKind};
@@ -34,23 +36,35 @@ pub enum SourceKind {
 }
 
 impl SourceKind {
-    /// Whether a file that is taken for either is read in the same way: what is heard and what is seen of a video are
-    /// one source.
-    fn is_read_as(self, other: Self) -> bool {
-        let group = |kind| match kind {
+    /// Equal for the kinds that a file is read alike for: what is heard and what is seen of a video are one source.
+    fn reading(self) -> u8 {
+        match self {
             Self::Video | Self::Image | Self::Audio => 0,
             Self::Table => 1,
             Self::Font => 2,
             Self::Captions => 3,
-        };
-        group(self) == group(other)
+        }
+    }
+}
+
+/// The position of each file among [`Composition::source_urls`].
+pub(crate) struct SourcePositions<'a>(HashMap<(&'a str, u8), usize>);
+
+impl<'a> SourcePositions<'a> {
+    pub(crate) fn new(uses: &'a [SourceUse]) -> Self {
+        let keys = uses.iter().map(|used| (&*used.url, used.kind.reading()));
+        Self(keys.zip(0..).collect())
+    }
+
+    pub(crate) fn of(&self, (url, kind): (&'a str, SourceKind)) -> Option<usize> {
+        self.0.get(&(url, kind.reading())).copied()
     }
 }
 
 impl SourceUse {
     /// Whether it is the file at `url`, taken for `kind`.
     pub fn is_of(&self, url: &str, kind: SourceKind) -> bool {
-        self.url == url && self.kind.is_read_as(kind)
+        self.url == url && self.kind.reading() == kind.reading()
     }
 }
 
@@ -88,8 +102,9 @@ impl Composition {
     /// Invisible elements take no part: their files need not even be there.
     pub fn source_urls(&self) -> Vec<SourceUse> {
         let mut uses: Vec<SourceUse> = Vec::new();
-        let mut add = |url: &str, path: String, kind| {
-            if !uses.iter().any(|known| known.is_of(url, kind)) {
+        let mut known = HashSet::new();
+        let mut add = |url: &str, path: String, kind: SourceKind| {
+            if known.insert((url.to_owned(), kind.reading())) {
                 let url = url.to_owned();
                 uses.push(SourceUse { url, path, kind });
             }

@@ -1,6 +1,6 @@
 //! The order in which relative times can be resolved.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -124,21 +124,63 @@ pub(crate) fn timing_order(composition: &Composition) -> Result<Vec<Unknown>, Un
 pub(crate) fn order_of(
     mut needs: BTreeMap<Unknown, Vec<Unknown>>,
 ) -> Result<Vec<Unknown>, Unknown> {
+    let mut dependents = BTreeMap::<Unknown, Vec<Unknown>>::new();
+    let mut waiting = BTreeMap::new();
+    for (time, inputs) in &needs {
+        let mut count = 0_usize;
+        for input in inputs.iter().filter(|input| needs.contains_key(input)) {
+            dependents.entry(*input).or_default().push(*time);
+            count += 1;
+        }
+        waiting.insert(*time, count);
+    }
+    let unblocked = waiting.iter().filter(|(_, count)| **count == 0);
+    let mut ready: BTreeSet<Unknown> = unblocked.map(|(time, _)| *time).collect();
     let mut order = Vec::new();
-    while let Some(&first) = needs.keys().next() {
+    while let Some(time) = ready.pop_first() {
+        needs.remove(&time);
+        order.push(time);
+        for dependent in dependents.remove(&time).unwrap_or_default() {
+            if let Some(count) = waiting.get_mut(&dependent) {
+                *count -= 1;
+                ready.extend((*count == 0).then_some(dependent));
+            }
+        }
+    }
+    if let Some(&first) = needs.keys().next() {
         let blocker = |time: &Unknown| {
-            needs[time]
-                .iter()
-                .copied()
-                .find(|input| needs.contains_key(input))
+            let mut inputs = needs[time].iter().copied();
+            inputs.find(|input| needs.contains_key(input))
         };
-        let Some(&ready) = needs.keys().find(|time| blocker(time).is_none()) else {
-            return Err(std::iter::successors(Some(first), blocker)
-                .nth(needs.len())
-                .unwrap_or(first));
-        };
-        needs.remove(&ready);
-        order.push(ready);
+        let mut chain = std::iter::successors(Some(first), blocker);
+        return Err(chain.nth(needs.len()).unwrap_or(first));
     }
     Ok(order)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn the_first_time_that_is_ready_comes_next(
+            needs in prop::collection::btree_map(0..12_usize, prop::collection::vec(0..24_usize, 0..3), 0..12),
+        ) {
+            let starts = |inputs: Vec<usize>| Vec::from_iter(inputs.into_iter().map(Unknown::Start));
+            let mut needs: BTreeMap<_, _> = needs.into_iter().map(|(index, inputs)| (Unknown::Start(index), starts(inputs))).collect();
+            let order = order_of(needs.clone());
+            let mut expected = Vec::new();
+            while let Some(ready) = needs.keys().copied().find(|time| needs[time].iter().all(|input| !needs.contains_key(input))) {
+                needs.remove(&ready);
+                expected.push(ready);
+            }
+            match order {
+                Ok(order) => prop_assert!(needs.is_empty() && order == expected),
+                Err(time) => prop_assert!(needs.values().flatten().any(|input| *input == time) && needs.contains_key(&time)),
+            }
+        }
+    }
 }

@@ -8,7 +8,7 @@ use crate::composition::{Clip, Composition, Element, ElementKind, SourceNeed};
 use crate::timeline::auto_hold;
 use crate::timeline::may_depend_on;
 pub use crate::timeline::placeholder::Placeholder;
-use crate::timeline::placeholder::{is_used_by, requested_seconds};
+use crate::timeline::placeholder::{requested_seconds, users};
 
 /// The placeholders for a preview at `times`, in order. `length` gives a source's duration in seconds, if that is known
 /// without reading it.
@@ -83,11 +83,13 @@ pub fn placeholders(
                     .iter()
                     .any(|time| start <= time.as_f64() && time.as_f64().min(earliest_end) <= end)
     };
-    let uses = composition.source_urls().into_iter().enumerate();
-    uses.filter_map(|(index, used)| {
-        let users = || visible().filter(|element| is_used_by(&used, element));
+    let may_decide_correction = may_depend_on(composition);
+    let uses = composition.source_urls();
+    let uses = uses.iter().zip(users(composition, &uses)).enumerate();
+    uses.filter_map(|(index, (used, users))| {
+        let users = || users.iter().copied().filter(|user| user.is_visible());
         let is_needed = composition.background_image_url.as_ref() == Some(&used.url)
-            || users().any(|user| may_be_shown(user) || may_depend_on(composition, user));
+            || users().any(|user| may_be_shown(user) || may_decide_correction(user));
         (!is_needed).then(|| Placeholder {
             index,
             kind: used.kind,

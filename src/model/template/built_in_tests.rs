@@ -168,7 +168,7 @@ fn a_message_stays_as_long_as_it_takes_to_read_unless_a_pace_is_given() {
 }
 
 #[test]
-fn a_long_chat_stays_within_the_default_element_limit() {
+fn a_long_chat_stays_within_500_elements() {
     fn count(parent: &Value) -> usize {
         let children = parent["elements"].as_array().into_iter().flatten();
         children.map(|child| 1 + count(child)).sum()
@@ -312,4 +312,22 @@ fn the_chart_ranks_the_top_of_a_full_list() {
     let mut ranking = chart(&Vec::from_iter((0..1000).map(f64::from)));
     ranking["top"] = json!(2);
     assert_eq!(shown("chart", &ranking), "|Sales|A|999|A|998|");
+}
+
+#[test]
+fn a_quiz_of_twenty_questions_is_within_the_default_limits() {
+    let question = json!({"text": "Which?", "a": "A", "b": "B", "c": "C", "d": "D", "answer": "d"});
+    let values = json!({"title": "Quiz", "questions": vec![question; 20]});
+    let limits = Limits::default();
+    let expanded = Template::new(template("quiz"), Dialect::Native)
+        .unwrap()
+        .expand(
+            &[values.as_object().unwrap()],
+            Missing::Reject,
+            limits.elements,
+            2 << 20,
+        )
+        .unwrap();
+    let (composition, _) = validate(&expanded.json, &limits).unwrap();
+    assert!(composition.elements.len() > 500);
 }

@@ -149,7 +149,7 @@ fn a_group_takes_its_title_from_its_key_and_its_date_order_from_the_file() {
 #[test]
 fn too_many_elements_name_the_setting() {
     let text = json!({"type": "text", "text": "a", "duration": 1});
-    let written = Json::new(json!({"elements": vec![text; 501]}));
+    let written = Json::new(json!({"elements": vec![text; 5001]}));
     let bars = vec![json!({"label": "A", "value": 1}); 101];
     for found in [
         validate(&written, &Limits::default()).unwrap_err(),

@@ -46,10 +46,10 @@ const fn case(
 #[rustfmt::skip]
 pub(super) const CASES: &[Case] = &[
     case("body bytes", 2 << 20, Kind::Body, |_, _| long_texts(206, 10_000)),
-    case("elements, shapes", 500, Kind::Quick, |count, _| canvas(1, each(count, shape))),
-    case("elements, consecutive videos", 500, Kind::Slow, consecutive_videos),
-    case("elements, simultaneous videos", 500, Kind::Slow, simultaneous_videos),
-    case("elements, in scenes", 500, Kind::Slow, |count, _| scenes(count)),
+    case("elements, shapes", 5000, Kind::Quick, |count, _| canvas(1, each(count, flash))),
+    case("elements, consecutive videos", 5000, Kind::Slow, consecutive_videos),
+    case("elements, 500 simultaneous videos", 5000, Kind::Slow, simultaneous_videos),
+    case("elements, in scenes", 5000, Kind::Slow, |count, _| scenes(count)),
     case("characters", 10_000, Kind::Quick, |count, _| long_texts(1, count)),
     case("width", 8192, Kind::Quick, |width, _| with(one_shape(), json!({"width": width, "height": 16}))),
     case("height", 8192, Kind::Quick, |height, _| with(one_shape(), json!({"width": 16, "height": height}))),
@@ -61,7 +61,7 @@ pub(super) const CASES: &[Case] = &[
     case("group animations", 32, Kind::Quick, |count, _| one_group(1, count)),
     case("motions", 100, Kind::Quick, |count, origin| video_with(origin, "motion", each(count, fade))),
     case("effects", 100, Kind::Quick, |count, origin| video_with(origin, "effects", each(count, effect))),
-    case("transitions", 2000, Kind::Slow, |count, _| transitions(count)),
+    case("transitions", 20_000, Kind::Slow, |count, _| transitions(count)),
     case("scene levels", 8, Kind::Quick, |levels, _| nested_scenes(levels)),
     case("custom animations", 100, Kind::Quick, |count, _| custom_animations(count)),
     case("keep ranges", 2000, Kind::Slow, |count, origin| cuts("keep", count, origin)),
@@ -93,6 +93,14 @@ fn canvas(seconds: u64, elements: Vec<Value>) -> Value {
 fn shape(index: u64) -> Value {
     json!({"type": "shape", "shape": "ellipse", "id": format!("s{index}"), "fill": "orange", "duration": 1,
         "width": "50%", "height": "50%", "x": format!("{}%", 25 + index % 50)})
+}
+
+/// A shape in one of the ten frames of a second.
+fn flash(index: u64) -> Value {
+    with(
+        shape(index),
+        json!({"time": (index % 10) as f64 / 10.0, "duration": 0.1}),
+    )
 }
 
 fn one_shape() -> Value {
@@ -147,7 +155,7 @@ fn consecutive_videos(count: u64, origin: &Origin) -> Value {
         let video = video(origin, &format!("tiny.mp4?{index}"));
         with(
             video,
-            json!({"time": index, "duration": 1, "in_point": index as f64 / 1000.0}),
+            json!({"time": index, "duration": 1, "in_point": (index % 1000) as f64 / 1000.0}),
         )
     };
     let transition = json!({"type": "cross_dissolve", "duration": 0.4, "audio": "crossfade"});
@@ -157,14 +165,21 @@ fn consecutive_videos(count: u64, origin: &Origin) -> Value {
     )
 }
 
-/// A grid in which every clip has its own video and audio decoder.
+/// A grid in which every clip has its own video and audio decoder. The other elements are shapes, because 5,000 clips need 59 GiB.
 fn simultaneous_videos(count: u64, origin: &Origin) -> Value {
     let clip = |index: u64| {
         let tile = json!({"in_point": index as f64 / 2.0, "width": 8, "height": 8, "x": index % 25 * 8 + 4, "y": index / 25 * 8 + 4});
         with(video(origin, "long.mp4"), tile)
     };
+    let element = |index| {
+        if index < 500 {
+            clip(index)
+        } else {
+            flash(index)
+        }
+    };
     with(
-        canvas(1, each(count, clip)),
+        canvas(1, each(count, element)),
         json!({"width": 200, "height": 160}),
     )
 }
@@ -216,16 +231,16 @@ fn one_group(members: u64, animations: u64) -> Value {
     with(canvas(1, each(members, shape)), json!({"groups": [group]}))
 }
 
-/// 500 overlapping shapes, with transitions to their five successors.
+/// Overlapping shapes, with transitions to their five successors. The short type keeps the request within its size.
 fn transitions(count: u64) -> Value {
     let slide = |index: u64| with(shape(index), json!({"time": index as f64 / 10.0}));
     let transition = |index: u64| {
         let from = index / 5;
         let to = from + 1 + index % 5;
-        json!({"type": "cross_dissolve", "duration": 0.2, "from_id": format!("s{from}"), "to_id": format!("s{to}")})
+        json!({"type": "fade", "duration": 0.2, "from_id": format!("s{from}"), "to_id": format!("s{to}")})
     };
     with(
-        canvas(50, each(500, slide)),
+        canvas(count / 50 + 1, each(count / 5 + 6, slide)),
         json!({"transitions": each(count, transition)}),
     )
 }

@@ -102,13 +102,9 @@ impl<'a> References<'a, '_> {
     }
 
     fn find(&mut self, id: &str, path: &str) -> Option<&'a Element> {
-        let mut found = self
-            .composition
-            .elements
-            .iter()
-            .filter(|element| element.common().id.as_deref() == Some(id));
-        match (found.next(), found.next()) {
-            (Some(element), None) => return Some(element),
+        let is_duplicate = self.composition.is_duplicate_id(id);
+        match (self.composition.element(id), is_duplicate) {
+            (Some(element), false) => return Some(element),
             (None, _) => self.report.violation(
                 path,
                 ViolationCode::UnknownReference,

@@ -198,7 +198,7 @@ fn each_thing_wrong_with_a_composition_has_its_path_and_code() {
             DuplicateId,
         ),
         (
-            json!({"elements": vec![element.clone(); 501]}),
+            json!({"elements": vec![element.clone(); 5001]}),
             "elements",
             LimitExceeded,
         ),

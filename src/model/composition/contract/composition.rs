@@ -20,6 +20,7 @@ use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{
     COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, WebhookUrl,
 };
+use crate::composition::lookup::Lookup;
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::composition::{Allowed, Curve, Rgba};
 use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
@@ -102,6 +103,8 @@ object! {
         is_preview: bool;
         /// What decided `width` and `height`.
         canvas_origin: CanvasOrigin;
+        /// The index of its IDs.
+        lookup: Lookup;
     } late {
         /// `id` of a video, image or media element whose source supplies the absent `width`, `height` and `frame_rate`.
         format_source = CLIP_ID;
@@ -242,12 +245,6 @@ impl Composition {
         self.dialect == Some(Dialect::Hosted)
     }
 
-    pub(crate) fn element(&self, id: &str) -> Option<&Element> {
-        self.elements
-            .iter()
-            .find(|element| element.common().id.as_deref() == Some(id))
-    }
-
     /// An element's depth among those with its `z_index`: the lowest is on top.
     pub(crate) fn depth(&self, index: usize) -> usize {
         if self.is_hosted() {
@@ -267,19 +264,6 @@ impl Composition {
 
     pub(crate) fn is_grouped(&self, element: &Element) -> bool {
         self.group_of(element).is_some()
-    }
-
-    /// Whether it is the `offset_path` of another element.
-    pub(crate) fn is_offset_path(&self, element: &Element) -> bool {
-        let id = element.common().id.as_deref();
-        id.is_some() && self.elements.iter().any(|other| other.offset_path() == id)
-    }
-
-    pub(crate) fn group_of(&self, element: &Element) -> Option<&Group> {
-        let id = element.common().id.as_ref()?;
-        self.groups
-            .iter()
-            .find(|group| group.member_ids.contains(id))
     }
 
     pub(crate) fn has_relative_times(&self) -> bool {

@@ -45,6 +45,7 @@ whole![
     super::Curve,
     super::Fill,
     super::CanvasOrigin,
+    super::Lookup,
     super::PathData,
     super::PathFit,
     super::RadialGeometry,

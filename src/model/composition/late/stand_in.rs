@@ -83,8 +83,9 @@ impl LateFields {
             }
         }
         for phrase in &self.phrases {
-            let captions = missing_captions(composition, phrase);
-            composition.elements.extend(captions);
+            if let Some(captions) = missing_captions(composition, phrase) {
+                composition.push_element(captions);
+            }
         }
     }
 

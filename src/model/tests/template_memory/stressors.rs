@@ -160,6 +160,19 @@ pub(crate) const STRESSORS: &[Stressor] = &[
         },
     },
     Stressor {
+        name: "as many elements as the limit allows",
+        size: Size {
+            bytes: 300,
+            copies: 1000,
+        },
+        violation: None,
+        add: |request, size| {
+            let text = text_with("text", size.text("a"));
+            let card = json!({"type": "box", "duration": 1, "elements": vec![text; 4]});
+            request.repeated(card, size.copies);
+        },
+    },
+    Stressor {
         name: "different expressions",
         size: Size {
             bytes: 300_000,

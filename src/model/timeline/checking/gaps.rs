@@ -1,7 +1,7 @@
 //! Finds the spans in which full-frame footage or scenes have left only the default background. An element counts
 //! whatever its motions and keyframes do, because a fade to black is deliberate.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use framelane_types::FrameIndex;
@@ -33,6 +33,8 @@ pub(crate) struct Coverage<'a> {
     /// By element index.
     roles: Vec<Role>,
     frames: Vec<Range<u64>>,
+    /// The elements of each list that may fill a frame, by themselves or through a transition to them.
+    fillers: BTreeMap<Option<usize>, Vec<usize>>,
 }
 
 impl Composition {
@@ -120,6 +122,7 @@ impl<'a> Coverage<'a> {
             timeline,
             roles: vec![Role::Overlay; elements.len()],
             frames: frames.collect(),
+            fillers: BTreeMap::new(),
         };
         // A scene precedes its elements.
         for element in elements.iter().rev() {
@@ -128,9 +131,17 @@ impl<'a> Coverage<'a> {
                 role => role,
             };
         }
+        let shots = (0..elements.len()).filter(|index| coverage.roles[*index] == Role::Shot);
+        let shots = Vec::from_iter(shots);
+        let entering: BTreeSet<usize> = timeline.passages.iter().map(|one| one.to).collect();
         for element in elements {
-            if coverage.roles[element.index] == Role::Card && coverage.spans_a_shot(element) {
+            if coverage.roles[element.index] == Role::Card && coverage.spans_a_shot(element, &shots)
+            {
                 coverage.roles[element.index] = Role::Overlay;
+            }
+            if coverage.roles[element.index] != Role::Overlay || entering.contains(&element.index) {
+                let list = coverage.fillers.entry(element.common().parent).or_default();
+                list.push(element.index);
             }
         }
         coverage
@@ -165,14 +176,14 @@ impl<'a> Coverage<'a> {
     }
 
     /// Whether an element is above a shot for all of that shot's time, as a frame or a watermark is.
-    fn spans_a_shot(&self, card: &Element) -> bool {
+    fn spans_a_shot(&self, card: &Element, shots: &[usize]) -> bool {
         let own = &self.frames[card.index];
-        self.timeline.composition.elements.iter().any(|shot| {
-            let frames = &self.frames[shot.index];
-            self.roles[shot.index] == Role::Shot
-                && own.start <= frames.start
+        let elements = &self.timeline.composition.elements;
+        shots.iter().any(|shot| {
+            let frames = &self.frames[*shot];
+            own.start <= frames.start
                 && frames.end <= own.end
-                && self.timeline.is_below(shot, card)
+                && self.timeline.is_below(&elements[*shot], card)
         })
     }
 
@@ -188,24 +199,18 @@ impl<'a> Coverage<'a> {
             ),
         };
         let passages: Vec<&Passage> = self.timeline.passages_at(FrameIndex(frame)).collect();
-        self.timeline
-            .composition
-            .children(list)
-            .find_map(|element| {
-                match passages
-                    .iter()
-                    .find(|passage| passage.touches(element.index))
-                {
-                    Some(passage) if passage.to == element.index => {
-                        let sides = [passage.from, passage.to]
-                            .into_iter()
-                            .filter(|index| self.roles[*index] != Role::Overlay);
-                        sides.map(side).reduce(|from, to| to.and(from))?
-                    }
-                    None if self.frames[element.index].contains(&frame) => side(element.index),
-                    _ => None,
+        self.fillers.get(&list)?.iter().find_map(|&element| {
+            match passages.iter().find(|passage| passage.touches(element)) {
+                Some(passage) if passage.to == element => {
+                    let sides = [passage.from, passage.to]
+                        .into_iter()
+                        .filter(|index| self.roles[*index] != Role::Overlay);
+                    sides.map(side).reduce(|from, to| to.and(from))?
                 }
-            })
+                None if self.frames[element].contains(&frame) => side(element),
+                _ => None,
+            }
+        })
     }
 
     /// The runs of frames that nothing fills, each with the shot before it.

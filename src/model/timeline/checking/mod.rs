@@ -9,6 +9,7 @@ mod failures;
 pub(super) mod footprint;
 pub(super) mod gaps;
 pub(super) mod losses;
+mod overlaps;
 pub(super) mod qr;
 pub(super) mod shown;
 pub(super) mod slips;

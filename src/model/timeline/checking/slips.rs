@@ -17,8 +17,15 @@ use crate::timeline::resolving::morphs;
 const DURATION_TOLERANCE: f64 = 0.1;
 /// Elements times frames that a render evaluates for its warnings.
 pub(crate) const RENDER_BUDGET: usize = 1_000_000;
+/// The most elements that one frame counts as, so that a larger composition is checked in no fewer frames.
+const MAX_FRAME_COST: usize = 500;
 /// The ratio of a stroke's widths from which it looks uneven.
 const UNEVEN: f64 = 1.5;
+
+/// What evaluating one frame takes of a check's budget.
+pub(super) fn frame_cost(timeline: &Timeline) -> usize {
+    timeline.composition.elements.len().clamp(1, MAX_FRAME_COST)
+}
 
 /// What is known about an element, as opposed to assumed.
 #[derive(Debug, Clone, Copy)]

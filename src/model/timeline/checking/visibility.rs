@@ -8,7 +8,8 @@ use kurbo::Shape as _;
 use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
-use super::slips::Known;
+use super::overlaps::OverlapIndex;
+use super::slips::{Known, frame_cost};
 use super::{contrast, covering};
 use crate::composition::time::MediaTime;
 use crate::composition::{
@@ -297,9 +298,7 @@ impl Survey<'_, '_> {
             return Some(Some(Fate::Visible));
         }
         if !self.fates.contains_key(&frame) {
-            self.budget = self
-                .budget
-                .checked_sub(self.timeline.composition.elements.len())?;
+            self.budget = self.budget.checked_sub(frame_cost(self.timeline))?;
             let evaluated = self
                 .timeline
                 .evaluate_frame(FrameIndex(frame), self.timeline.layout_view());
@@ -382,6 +381,7 @@ impl Survey<'_, '_> {
             .rev()
             .map(|index| timeline.composition.elements.get((*index)?));
         let (mut fates, mut covers) = (BTreeMap::new(), Vec::<(usize, Edges)>::new());
+        let mut cover_index = OverlapIndex::new(canvas);
         for node in evaluated.scene.nodes.iter().rev() {
             let layers: Vec<&Layer> = node.layers().collect();
             let layers: Vec<(&Layer, &Element)> = layers
@@ -412,7 +412,10 @@ impl Survey<'_, '_> {
                         .iter()
                         .all(|uncovered| *uncovered < 0.5)
                 };
-                let fate = match covers.iter().find(hides) {
+                // A cover that hides it starts and ends within half a pixel of its middle, or beyond.
+                let (x, y) = (left.midpoint(right), top.midpoint(bottom));
+                let near = cover_index.near(grown([x, y, x, y], (0.5, 0.5)), 0..covers.len());
+                let fate = match near.map(|position| &covers[position]).find(hides) {
                     _ if left >= right || top >= bottom => Fate::OffCanvas,
                     _ if element.is_mask() => Fate::Visible,
                     _ if self
@@ -438,7 +441,7 @@ impl Survey<'_, '_> {
                     Some((element.index, solid(layer, self.known[element.index])?))
                 })
                 .collect();
-            covers.extend(match (node, &solids[..]) {
+            let cover = match (node, &solids[..]) {
                 (Node::Layer(_), &[only]) => Some(only),
                 (Node::Change(change), &[(index, a), (_, b)])
                     if change.blend == Blend::NONE
@@ -456,7 +459,11 @@ impl Survey<'_, '_> {
                     ))
                 }
                 _ => None,
-            });
+            };
+            if let Some((index, edges)) = cover {
+                cover_index.push(edges);
+                covers.push((index, edges));
+            }
         }
         fates
     }

@@ -81,25 +81,27 @@ impl Correction {
     }
 }
 
-/// Whether a correction of another element, or of the canvas, may depend on this element's source.
-pub(crate) fn may_depend_on(composition: &Composition, element: &Element) -> bool {
-    let Some(visual) = element.visual().filter(|_| !composition.is_hosted()) else {
-        return false;
-    };
-    let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
-        && element.common().duration.is_none();
+/// Tells whether a correction of another element, or of the canvas, may depend on an element's source.
+pub(crate) fn may_depend_on(composition: &Composition) -> impl Fn(&Element) -> bool {
     let visible = || composition.elements.iter().filter(|one| one.is_visible());
     // Contrast is not judged where a stand-in of unknown extent may be. It is never low on the default background.
     let is_painted = |one: &Element| match &one.kind {
         ElementKind::Text(text) => text.style.background,
         kind => matches!(kind, ElementKind::Shape(_) | ElementKind::Scene(_)),
     };
-    let decides_contrast = (is_open || [visual.width, visual.height].contains(&Size::Auto))
-        && visible().any(|one| contrast::may_turn_black(composition, one))
+    let may_lack_contrast = visible().any(|one| contrast::may_turn_black(composition, one))
         && (composition.background() != Rgba::BLACK
             || composition.background_gradient.is_some()
             || visible().any(is_painted));
-    decides_contrast || cropping::may_shape_canvas(composition, element)
+    move |element: &Element| {
+        let Some(visual) = element.visual().filter(|_| !composition.is_hosted()) else {
+            return false;
+        };
+        let is_open = element.clip().is_some_and(|clip| clip.out_point.is_none())
+            && element.common().duration.is_none();
+        let is_uncertain = is_open || [visual.width, visual.height].contains(&Size::Auto);
+        is_uncertain && may_lack_contrast || cropping::may_shape_canvas(composition, element)
+    }
 }
 
 /// A corrected timeline, with its spans indexed.

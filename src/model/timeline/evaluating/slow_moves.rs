@@ -90,17 +90,13 @@ impl Timeline {
     /// Whether nothing magnifies the steps of a shape, and nothing else has to keep pace with it.
     fn may_step(&self, shape: &Element, view: View<'_>) -> bool {
         let composition = &self.composition;
-        let is_target = |id: &String| {
-            let mut aims = composition.elements.iter().flat_map(Element::aims);
-            aims.any(|aim| aim.target.of == *id)
-        };
         view.scale == self.output_view().scale
             && shape.aims().is_empty()
             && shape.offset_path().is_none()
             && self.boxes.reflow.bounds(shape.index, None).is_none()
             && !composition.is_grouped(shape)
             && !composition.is_offset_path(shape)
-            && !shape.common().id.as_ref().is_some_and(is_target)
+            && !composition.is_aim_target(shape)
     }
 }
 

@@ -46,11 +46,7 @@ impl Timeline {
         let next = start.next_frame(rate);
         let previous = next - MediaTime::of_frame(FrameIndex(1), rate);
         let gap = start - rounding_gap()..=previous + MediaTime::rounding(rate);
-        let visuals = self.composition.elements.iter();
-        let mut ends = visuals
-            .filter(|element| element.is_visible() && element.visual().is_some())
-            .filter_map(|element| Some(self.span(element)?.1));
-        if next > start && !gap.is_empty() && ends.any(|end| gap.contains(&end)) {
+        if next > start && !gap.is_empty() && self.has_end_within(&gap) {
             previous
         } else {
             next.min(start)

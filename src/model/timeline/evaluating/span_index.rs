@@ -1,6 +1,7 @@
 //! Finds the elements that a frame may show without visiting the others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use crate::composition::Element;
 use crate::composition::time::MediaTime;
@@ -12,7 +13,11 @@ const MARGIN: f64 = 0.01;
 /// The visual elements of each scene and of the top level. It is no part of a timeline's value: all indexes are equal,
 /// and a clone, which may be edited, is empty.
 #[derive(Debug, Default)]
-pub(crate) struct SpanIndex(BTreeMap<Option<usize>, Vec<Entry>>);
+pub(crate) struct SpanIndex {
+    lists: BTreeMap<Option<usize>, Vec<Entry>>,
+    /// The ends of the visible visual elements. `None`: nothing is indexed.
+    ends: Option<BTreeSet<MediaTime>>,
+}
 
 /// A node of an interval tree: a list is sorted by start, and the middle of each half is its root.
 #[derive(Debug)]
@@ -61,7 +66,23 @@ impl Timeline {
             list.sort_by(|a, b| a.start.total_cmp(&b.start));
             set_latest(list);
         }
-        self.spans = SpanIndex(lists);
+        let ends = Some(self.visual_ends().collect());
+        self.spans = SpanIndex { lists, ends };
+    }
+
+    fn visual_ends(&self) -> impl Iterator<Item = MediaTime> {
+        let elements = self.composition.elements.iter();
+        elements
+            .filter(|element| element.is_visible() && element.visual().is_some())
+            .filter_map(|element| Some(self.span(element)?.1))
+    }
+
+    /// Whether a visible visual element ends within `times`, which is not empty.
+    pub(super) fn has_end_within(&self, times: &RangeInclusive<MediaTime>) -> bool {
+        match &self.spans.ends {
+            Some(ends) => ends.range(times.clone()).next().is_some(),
+            None => self.visual_ends().any(|end| times.contains(&end)),
+        }
     }
 }
 
@@ -71,7 +92,7 @@ pub(crate) fn children_at(
     parent: Option<usize>,
     at: MediaTime,
 ) -> Vec<&Element> {
-    let Some(list) = timeline.spans.0.get(&parent) else {
+    let Some(list) = timeline.spans.lists.get(&parent) else {
         return timeline.composition.children(parent).collect();
     };
     let mut found = Vec::new();

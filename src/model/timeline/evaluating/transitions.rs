@@ -1,5 +1,7 @@
 //! Which frames the changes from one element to the next take, and what they show.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use framelane_types::{FrameIndex, FrameRange};
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
@@ -19,6 +21,8 @@ use crate::timeline::resolving::covers;
 
 /// A part of the canvas that is all of it for the eye.
 const NEARLY_ALL: f64 = 0.98;
+/// The transitions without IDs in one list that are tried at each cut. The first that covers a frame takes it.
+const MAX_UNNAMED: usize = 8;
 
 /// A change on the output's timeline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,10 +40,6 @@ pub struct Passage {
 impl Passage {
     pub(crate) fn touches(&self, element: usize) -> bool {
         self.from == element || self.to == element
-    }
-
-    fn shares_element(&self, other: &Self) -> bool {
-        self.touches(other.from) || self.touches(other.to)
     }
 
     /// 0 on the first frame, under 1 on the last one.
@@ -271,10 +271,11 @@ impl Timeline {
     fn passages_in(&self, list: Option<usize>) -> (Vec<Passage>, Vec<Warning>) {
         let mut warnings = Vec::new();
         let mut passages: Vec<Passage> = Vec::new();
+        let mut joined = BTreeSet::new();
         for pair in self.pairs(list) {
             let path = self.composition.transition_path(list, pair.index);
-            let known = |one: &Passage| (one.from, one.to) == (pair.from.index, pair.to.index);
-            if passages.iter().any(known) {
+            let sides = (pair.from.index, pair.to.index);
+            if joined.contains(&sides) {
                 // What is named comes first, and holds against a change between all.
                 if pair.transition.from_id.is_some() {
                     warnings.push(Warning::of(
@@ -285,7 +286,9 @@ impl Timeline {
                 }
                 continue;
             }
-            match self.frames_of(&pair) {
+            let frames = self.frames_of(&pair);
+            joined.extend(frames.map(|_| sides));
+            match frames {
                 Some(frames) => passages.push(Passage {
                     transition: pair.index,
                     from: pair.from.index,
@@ -350,17 +353,13 @@ impl Timeline {
 
     /// Those that are named come first: they hold against a change that is asked for between all.
     fn pairs(&self, list: Option<usize>) -> Vec<Pair<'_>> {
-        let elements = &self.composition.elements;
-        let seen = |element: &&Element| element.is_visible();
-        let by_id = |id: &str| {
-            let mut those = elements.iter().filter(seen);
-            those.find(|element| element.common().id.as_deref() == Some(id))
-        };
+        let by_id = |id: &str| self.composition.element(id).filter(|one| one.is_visible());
         if self.composition.transitions_in(list).is_empty() {
             return Vec::new();
         }
         let row = self.row(list);
         let (mut named, mut between_all) = (Vec::new(), Vec::new());
+        let mut unnamed = 0..MAX_UNNAMED;
         for (index, transition) in self.composition.transitions_in(list).iter().enumerate() {
             let pair = |from, to| Pair {
                 index,
@@ -372,6 +371,7 @@ impl Timeline {
                 (Some(from), Some(to)) => {
                     named.extend(by_id(from).zip(by_id(to)).map(|(from, to)| pair(from, to)));
                 }
+                _ if unnamed.next().is_none() => {}
                 _ => between_all.extend(row.windows(2).map(|two| pair(two[0], two[1]))),
             }
         }
@@ -417,6 +417,9 @@ impl Timeline {
             is_shot(one) && (!has_scenes || one.scene().is_some())
         });
         let cuts = row.array_windows().filter(|[from, to]| {
+            if is_joinable(from) && is_joinable(to) {
+                return false;
+            }
             let pair = Pair {
                 index,
                 transition,
@@ -537,10 +540,17 @@ fn common_blend(from: &Element, to: &Element) -> Option<&'static Blend> {
 
 /// Changes of one element never overlap: where they would, each takes its half. `passages` are in order.
 fn apart(mut passages: Vec<Passage>) -> Vec<Passage> {
-    for next in 1..passages.len() {
-        for before in 0..next {
+    let mut of_elements = BTreeMap::<usize, Vec<usize>>::new();
+    for next in 0..passages.len() {
+        let mut earlier = BTreeSet::new();
+        for side in [passages[next].from, passages[next].to] {
+            let own = of_elements.entry(side).or_default();
+            earlier.extend(own.iter().copied().filter(|before| *before != next));
+            own.push(next);
+        }
+        for before in earlier {
             let (first, second) = (passages[before].frames, passages[next].frames);
-            if second.start >= first.end || !passages[before].shares_element(&passages[next]) {
+            if second.start >= first.end {
                 continue;
             }
             let middle = second.start.midpoint(first.end.min(second.end));

@@ -4,7 +4,9 @@ use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Audio, Composition, Element, ElementKind, SourceKind, SourceUse, Video};
+use crate::composition::{
+    Audio, Composition, Element, ElementKind, SourceKind, SourcePositions, SourceUse, Video,
+};
 use crate::timeline::{AudioInfo, FrameTable, MediaInfo, Source, Timeline, VideoInfo, YuvColor};
 
 /// The digest of every stand-in.
@@ -22,15 +24,24 @@ pub struct Placeholder {
     pub(crate) seconds: f64,
 }
 
-pub(crate) fn is_used_by(used: &SourceUse, element: &Element) -> bool {
+fn files_of(element: &Element) -> impl Iterator<Item = (&str, SourceKind)> {
     let lut = element.table_url().map(|url| (url, SourceKind::Table));
     let captions = element
         .captions_url()
         .map(|url| (url, SourceKind::Captions));
-    [element.kind.source(), lut, captions]
-        .into_iter()
-        .flatten()
-        .any(|(url, kind)| used.is_of(url, kind))
+    [element.kind.source(), lut, captions].into_iter().flatten()
+}
+
+/// The elements that use each of `uses`.
+pub(crate) fn users<'a>(composition: &'a Composition, uses: &[SourceUse]) -> Vec<Vec<&'a Element>> {
+    let positions = SourcePositions::new(uses);
+    let mut users = vec![Vec::new(); uses.len()];
+    for element in &composition.elements {
+        for position in files_of(element).filter_map(|file| positions.of(file)) {
+            users[position].push(element);
+        }
+    }
+    users
 }
 
 /// How far into its source a clip reads, as far as the request tells.
@@ -66,35 +77,26 @@ impl Timeline {
 impl Placeholder {
     /// One for every source, each as long as its clips ask for.
     pub(crate) fn for_all(composition: &Composition) -> Vec<Self> {
-        let of_use = |(index, used): (usize, SourceUse)| {
-            let users = || {
-                composition
-                    .elements
-                    .iter()
-                    .filter(|element| is_used_by(&used, element))
-            };
-            Self {
-                index,
-                kind: used.kind,
-                elements: users().map(|element| element.index).collect(),
-                seconds: users().filter_map(requested_seconds).fold(1.0, f64::max),
-            }
+        let uses = composition.source_urls();
+        let of_use = |(index, users): (usize, Vec<&Element>)| Self {
+            index,
+            kind: uses[index].kind,
+            elements: users.iter().map(|element| element.index).collect(),
+            seconds: users
+                .into_iter()
+                .filter_map(requested_seconds)
+                .fold(1.0, f64::max),
         };
-        composition
-            .source_urls()
-            .into_iter()
-            .enumerate()
-            .map(of_use)
-            .collect()
+        let users = users(composition, &uses);
+        users.into_iter().enumerate().map(of_use).collect()
     }
 
     /// A source that satisfies its elements; `None` for a font. Clears their `audio_track` and cuts, which it cannot satisfy.
     pub fn stand_in(&self, composition: &mut Composition) -> Option<Source> {
-        for element in composition
-            .elements
-            .iter_mut()
-            .filter(|element| self.elements.contains(&element.index))
-        {
+        for index in &self.elements {
+            let Some(element) = composition.elements.get_mut(*index) else {
+                continue;
+            };
             if let ElementKind::Video(Video { clip, .. }) | ElementKind::Audio(Audio { clip, .. }) =
                 &mut element.kind
             {
@@ -112,9 +114,9 @@ impl Placeholder {
             .elements
             .iter()
             .filter_map(|index| composition.elements.get(*index));
-        let has_image = users.any(|user| matches!(&user.kind, ElementKind::Image(image) if composition.has_media_element(&image.source_url)));
+        let has_image = self.kind == SourceKind::Video && users.any(|user| matches!(&user.kind, ElementKind::Image(image) if composition.has_media_element(&image.source_url)));
         let info = match self.kind {
-            SourceKind::Video if has_image => self.media("png"),
+            _ if has_image => self.media("png"),
             SourceKind::Font => return None,
             SourceKind::Table => MediaInfo::of_table(),
             SourceKind::Captions => MediaInfo::of_captions(Vec::new()),

@@ -11,8 +11,8 @@ use super::flex::clipping;
 use super::{auto_hold, covers, hidden_filters, hold, morphs};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, Element, ElementKind, Limits, RelativeDuration, SourceKind, SourceUse, TextStyle,
-    TrackChoice, Warning,
+    Composition, Element, ElementKind, Limits, RelativeDuration, SourceKind, SourcePositions,
+    TextStyle, TrackChoice, Warning,
 };
 use crate::output::Holds;
 use crate::speech::{Speech, negligible_tail};
@@ -264,19 +264,17 @@ impl Timeline {
     /// A timeline on which no pass has run.
     pub(crate) fn new(composition: Composition, sources: Vec<Source>) -> Self {
         let uses = composition.source_urls();
-        let source = |(url, kind): (&str, SourceKind)| {
-            let is_it = |used: &SourceUse| used.is_of(url, kind);
-            uses.iter().position(is_it)
-        };
+        let positions = SourcePositions::new(&uses);
         let elements = composition.elements.iter();
         let element_sources = elements
             .clone()
-            .map(|element| element.kind.source().and_then(source))
+            .map(|element| positions.of(element.kind.source()?))
             .collect();
-        let table = |element: &Element| source((element.table_url()?, SourceKind::Table));
-        let tables = elements.map(table).collect();
+        let tables = elements
+            .map(|element| positions.of((element.table_url()?, SourceKind::Table)))
+            .collect();
         let background = composition.background_image_url.as_deref();
-        let background = background.and_then(|url| source((url, SourceKind::Image)));
+        let background = background.and_then(|url| positions.of((url, SourceKind::Image)));
         Self {
             composition: composition.snapped(),
             sources,

@@ -374,9 +374,9 @@ fn violations_name_the_nested_field() {
             "deeper",
         ),
         (
-            json!({"elements": [scene(json!({"duration": 1}), &vec![block(json!({})); 500])]}),
+            json!({"elements": [scene(json!({"duration": 1}), &vec![block(json!({})); 5000])]}),
             "elements",
-            "501 elements",
+            "5001 elements",
         ),
         (
             json!({"elements": [scene(json!({"duration": 1, "effects": [{"type": "compression_glitch"}]}), &[])]}),

@@ -10,6 +10,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Fill, Rgba};
 use crate::scene::{Camera, Decoration, Evaluated, Graphic, Homography, Layer, Node, Rect};
 use crate::timeline::Timeline;
+use crate::timeline::checking::overlaps::OverlapIndex;
 use crate::timeline::evaluating::drawn::{Edges, grown, intersection, of_rect};
 use crate::timeline::evaluating::layout;
 
@@ -55,6 +56,8 @@ pub(super) struct DisplayList<'a> {
     at: MediaTime,
     /// Back to front.
     pub(super) items: Vec<Item<'a>>,
+    /// The bounds of the items.
+    overlaps: OverlapIndex,
 }
 
 impl<'a> DisplayList<'a> {
@@ -64,6 +67,7 @@ impl<'a> DisplayList<'a> {
             timeline,
             at,
             items: Vec::new(),
+            overlaps: OverlapIndex::new((width, height)),
         };
         let canvas = Canvas {
             transform: Homography::IDENTITY,
@@ -109,6 +113,7 @@ impl<'a> DisplayList<'a> {
             return;
         };
         let position = self.items.len();
+        self.overlaps.push(bounds);
         self.items.push(Item {
             layer,
             element,
@@ -154,7 +159,8 @@ impl<'a> DisplayList<'a> {
         let own = &self.items[position];
         let bounds = intersection(layout::finite_bounds(&own.transform, region)?, own.bounds)?;
         let overlaps = |item: &&Item<'_>| intersection(item.bounds, bounds).is_some();
-        let below = self.items[..position].iter().rev().filter(overlaps);
+        let below = self.overlaps.near(bounds, 0..position).rev();
+        let below = below.map(|other| &self.items[other]).filter(overlaps);
         let below: Vec<_> = below.take(MAX_DEPTH).collect();
         let mut background = ColorRange::UNKNOWN;
         if below.len() < MAX_DEPTH {
@@ -173,7 +179,8 @@ impl<'a> DisplayList<'a> {
             }
             background = painted;
         }
-        let mut above = self.items[position + 1..].iter().filter(overlaps);
+        let above = self.overlaps.near(bounds, position + 1..self.items.len());
+        let mut above = above.map(|other| &self.items[other]).filter(overlaps);
         Some(Surroundings {
             background,
             is_over_transition: below

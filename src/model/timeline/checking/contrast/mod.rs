@@ -155,7 +155,7 @@ impl<'a> Survey<'a> {
         corrections: &mut Vec<Correction>,
     ) -> Vec<Warning> {
         let timeline = self.timeline;
-        let mut frames_left = budget / timeline.composition.elements.len().max(1);
+        let mut frames_left = budget / super::slips::frame_cost(timeline);
         let mut warnings = Vec::new();
         while let Some((&index, candidate)) = self.candidates.first_key_value() {
             let mut frames = candidate.frames.into_iter();
