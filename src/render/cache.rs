@@ -1,6 +1,7 @@
 //! Intermediate results that consecutive frames share. A hit and a miss give the same bytes, so output never
 //! depends on where a segment starts.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use shaders::programs::table::Table;
@@ -30,10 +31,35 @@ impl PartialEq for PictureKey {
     }
 }
 
+pub(crate) trait CacheKey: PartialEq {
+    /// A number that equal keys share, and few others. Only those that share it are compared.
+    fn bucket(&self) -> Option<u64>;
+}
+
+impl CacheKey for PictureKey {
+    fn bucket(&self) -> Option<u64> {
+        self.ids.first().copied()
+    }
+}
+
+impl<K: CacheKey> CacheKey for Option<K> {
+    fn bucket(&self) -> Option<u64> {
+        self.as_ref()?.bucket()
+    }
+}
+
+impl<K: CacheKey, T: PartialEq> CacheKey for (K, T) {
+    fn bucket(&self) -> Option<u64> {
+        self.0.bucket()
+    }
+}
+
 /// Holds the values that the current or the previous frame used, up to a size.
 #[derive(Debug)]
 pub(crate) struct FrameCache<K, V> {
-    entries: Vec<Entry<K, V>>,
+    /// By [`CacheKey::bucket`].
+    entries: BTreeMap<Option<u64>, Vec<Entry<K, V>>>,
+    bytes: u64,
     max_bytes: u64,
 }
 
@@ -45,22 +71,28 @@ struct Entry<K, V> {
     is_used: bool,
 }
 
-impl<K: PartialEq, V: Clone> FrameCache<K, V> {
+impl<K: CacheKey, V: Clone> FrameCache<K, V> {
     pub(crate) fn new(max_bytes: u64) -> Self {
         Self {
-            entries: Vec::new(),
+            entries: BTreeMap::new(),
+            bytes: 0,
             max_bytes,
         }
     }
 
     /// Evicts the entries that this frame did not use.
     pub(crate) fn end_frame(&mut self) {
-        self.entries
-            .retain_mut(|entry| std::mem::take(&mut entry.is_used));
+        self.entries.retain(|_, entries| {
+            entries.retain_mut(|entry| std::mem::take(&mut entry.is_used));
+            !entries.is_empty()
+        });
+        let entries = self.entries.values().flatten();
+        self.bytes = entries.map(|entry| entry.bytes).sum();
     }
 
     pub(crate) fn get(&mut self, key: &K) -> Option<V> {
-        let entry = self.entries.iter_mut().find(|entry| entry.key == *key)?;
+        let entries = self.entries.get_mut(&key.bucket())?;
+        let entry = entries.iter_mut().find(|entry| entry.key == *key)?;
         entry.is_used = true;
         Some(entry.value.clone())
     }
@@ -68,8 +100,10 @@ impl<K: PartialEq, V: Clone> FrameCache<K, V> {
     /// Stores a clone of `value` if it fits, and returns `value`.
     pub(crate) fn insert(&mut self, key: K, bytes: usize, value: V) -> V {
         let bytes = bytes as u64;
-        if self.entries.iter().map(|entry| entry.bytes).sum::<u64>() + bytes <= self.max_bytes {
-            self.entries.push(Entry {
+        if self.bytes + bytes <= self.max_bytes {
+            self.bytes += bytes;
+            let entries = self.entries.entry(key.bucket()).or_default();
+            entries.push(Entry {
                 key,
                 value: value.clone(),
                 bytes,
@@ -83,6 +117,12 @@ impl<K: PartialEq, V: Clone> FrameCache<K, V> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl CacheKey for char {
+        fn bucket(&self) -> Option<u64> {
+            Some(u64::from(*self) % 2)
+        }
+    }
 
     #[test]
     fn entries_stay_while_every_frame_uses_them_and_they_fit() {

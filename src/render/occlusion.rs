@@ -68,13 +68,16 @@ impl Draw {
     }
 
     fn hides(&self, rect: PixelRect, pictures: &[Picture]) -> bool {
+        self.has_opaque_picture(pictures) && self.fills(rect)
+    }
+
+    fn has_opaque_picture(&self, pictures: &[Picture]) -> bool {
         let Source::Picture(index) = self.source else {
             return false;
         };
         pictures
             .get(index)
             .is_some_and(|picture| is_opaque(&picture.frame))
-            && self.fills(rect)
     }
 }
 
@@ -91,16 +94,20 @@ impl Graph {
 
     /// The draws that touch the region and that no later draw hides.
     pub(crate) fn visible<'a>(&'a self, pictures: &'a [Picture]) -> impl Iterator<Item = &'a Draw> {
-        self.draws
-            .iter()
-            .enumerate()
-            .filter_map(move |(index, draw)| {
-                let rect = draw.bounds.cut(self.region)?;
-                let is_hidden = self.draws[index + 1..]
-                    .iter()
-                    .take_while(|above| above.backdrop.is_none())
-                    .any(|above| above.hides(rect, pictures));
-                (!is_hidden).then_some(draw)
-            })
+        // Only these hide a draw, or end the search for one that does.
+        let is_relevant =
+            |draw: &Draw| draw.backdrop.is_some() || draw.has_opaque_picture(pictures);
+        let draws = self.draws.iter().enumerate();
+        let relevant = Vec::from_iter(draws.clone().filter(|(_, draw)| is_relevant(draw)));
+        draws.filter_map(move |(index, draw)| {
+            let rect = draw.bounds.cut(self.region)?;
+            let first_above = relevant.partition_point(|(other, _)| *other <= index);
+            let is_hidden = relevant[first_above..]
+                .iter()
+                .map(|(_, above)| above)
+                .take_while(|above| above.backdrop.is_none())
+                .any(|above| above.hides(rect, pictures));
+            (!is_hidden).then_some(draw)
+        })
     }
 }

@@ -29,7 +29,7 @@ use stills::Stills;
 
 pub use still_cache::StillCache;
 
-/// Cached text measurements. Counters and keyframes add one per frame.
+/// Cached text measurements, besides one for each text of a frame. Counters and keyframes add one per frame.
 const MAX_BLOCKS: usize = 4096;
 
 /// Turns what the layers of one timeline's scenes show into pictures.
@@ -48,8 +48,8 @@ pub struct Stage {
     stills: Stills,
     /// Sources whose stills are damaged.
     damaged: BTreeSet<Digest>,
-    /// Drawn texts of this frame and the one before.
-    texts: Vec<Text>,
+    /// Drawn texts of this frame and the one before, by their pictures' IDs.
+    texts: BTreeMap<u64, Text>,
     shapes: shapes::Shapes,
     /// Frames that were begun.
     frames: u64,
@@ -59,7 +59,6 @@ pub struct Stage {
 /// A text that is kept drawn.
 #[derive(Debug)]
 struct Text {
-    key: u64,
     /// The last frame that showed it.
     frame: u64,
     /// `None`: it has no ink.
@@ -105,7 +104,7 @@ impl Stage {
             sizes: sizes.collect(),
             stills: Stills::new(max_pixels).with_han_forms(timeline.composition.han_forms()),
             damaged: BTreeSet::new(),
-            texts: Vec::new(),
+            texts: BTreeMap::new(),
             shapes: shapes::Shapes::default(),
             frames: 0,
             tables: BTreeMap::new(),
@@ -131,10 +130,10 @@ impl Stage {
     pub fn begin_frame(&mut self) {
         let before = self.frames;
         self.frames += 1;
-        self.texts.retain(|kept| kept.frame == before);
+        self.texts.retain(|_, kept| kept.frame == before);
         self.shapes.start_frame();
         self.stills.start_frame();
-        if self.blocks.len() > MAX_BLOCKS {
+        if self.blocks.len() > MAX_BLOCKS + self.texts.len() {
             self.blocks.clear();
         }
     }
@@ -261,9 +260,8 @@ impl Stage {
         let (window, detail) = window::of_text(scene, layer, style, block);
         let fraction = fraction(layer.rest.unwrap_or(layer.transform), detail);
         let key = text_id(text, style, layer, fraction, window);
-        let known = self.texts.iter().position(|kept| kept.key == key);
-        let drawn = if let Some(at) = known {
-            self.texts.remove(at).drawn
+        let drawn = if let Some(known) = self.texts.remove(&key) {
+            known.drawn
         } else {
             let drawing = Drawing {
                 size: layer.size,
@@ -279,11 +277,11 @@ impl Stage {
             let baselines = overrides.and_then(TextOverrides::baseline_grid);
             self.text.draw_on(baselines, style, &drawing)?
         };
-        self.texts.push(Text {
-            key,
+        let kept = Text {
             frame: self.frames,
             drawn: drawn.clone(),
-        });
+        };
+        self.texts.insert(key, kept);
         let drawn = drawn.unwrap_or_else(nothing);
         Ok(Picture {
             parts: drawn.parts,

@@ -23,7 +23,7 @@ use shaders::catalogue::MaskMode;
 use shaders::cpu::simd::single;
 use shaders::programs::ramp::Shape;
 
-use crate::cache::{FrameCache, PictureKey};
+use crate::cache::{CacheKey, FrameCache, PictureKey};
 use crate::change::Mixed;
 use crate::cpu::frames::Bitmap;
 use crate::cpu::{self, CpuCompositor};
@@ -265,6 +265,21 @@ enum Kind {
     Base,
     /// The opacities that the draw leaves as a mask.
     Matte(MaskMode),
+}
+
+impl CacheKey for Key {
+    fn bucket(&self) -> Option<u64> {
+        // One picture may be drawn in many places.
+        let PixelRect { x, y, .. } = self.graph.draws.first()?.bounds;
+        let position = (u64::from(x) << 32) | u64::from(y);
+        Some(
+            self.pictures
+                .first()
+                .and_then(CacheKey::bucket)
+                .unwrap_or(0)
+                ^ position,
+        )
+    }
 }
 
 impl Key {

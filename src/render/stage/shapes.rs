@@ -12,8 +12,28 @@ const MAX_BYTES: usize = 1 << 30;
 
 #[derive(Debug, Default)]
 pub(super) struct Shapes {
-    current: BTreeMap<u64, Picture>,
-    previous: BTreeMap<u64, Picture>,
+    current: Rasters,
+    previous: Rasters,
+}
+
+#[derive(Debug, Default)]
+struct Rasters {
+    pictures: BTreeMap<u64, Picture>,
+    bytes: usize,
+}
+
+impl Rasters {
+    /// `key` is new.
+    fn insert(&mut self, key: u64, picture: Picture) {
+        self.bytes += bytes_of(&picture.frame);
+        self.pictures.insert(key, picture);
+    }
+
+    fn remove(&mut self, key: u64) -> Option<Picture> {
+        let picture = self.pictures.remove(&key)?;
+        self.bytes -= bytes_of(&picture.frame);
+        Some(picture)
+    }
 }
 
 impl Shapes {
@@ -36,10 +56,10 @@ impl Shapes {
         };
         let key = id(&serde_json::to_vec(&(&layer.graphic, target))
             .expect("strings and numbers always serialise"));
-        if let Some(picture) = self.previous.remove(&key) {
+        if let Some(picture) = self.previous.remove(key) {
             self.current.insert(key, picture);
         }
-        if let Some(picture) = self.current.get(&key) {
+        if let Some(picture) = self.current.pictures.get(&key) {
             return Ok(picture.clone());
         }
         let raster = layer
@@ -49,16 +69,10 @@ impl Shapes {
         let (frame, area) = raster.unwrap_or_else(|| (nothing().frame, nothing().area));
         let picture = Picture::new(key, frame, area);
         self.current.insert(key, picture.clone());
-        let [current, previous] = [&self.current, &self.previous].map(|pictures| {
-            pictures
-                .values()
-                .map(|picture| bytes_of(&picture.frame))
-                .sum::<usize>()
-        });
-        if current + previous > MAX_BYTES {
-            self.previous.clear();
+        if self.current.bytes + self.previous.bytes > MAX_BYTES {
+            self.previous = Rasters::default();
         }
-        if current > MAX_BYTES {
+        if self.current.bytes > MAX_BYTES {
             return Err(RenderError::Limit(format!(
                 "the shapes of one frame need more than {} MiB; use fewer or smaller shapes",
                 MAX_BYTES >> 20
