@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use framelane_types::FrameRange;
+
 use crate::composition::Element;
 use crate::composition::time::MediaTime;
 use crate::timeline::Timeline;
@@ -17,6 +19,8 @@ pub(crate) struct SpanIndex {
     lists: BTreeMap<Option<usize>, Vec<Entry>>,
     /// The ends of the visible visual elements. `None`: nothing is indexed.
     ends: Option<BTreeSet<MediaTime>>,
+    /// The frames of each element's transitions.
+    passages: Option<BTreeMap<usize, Vec<FrameRange>>>,
 }
 
 /// A node of an interval tree: a list is sorted by start, and the middle of each half is its root.
@@ -66,8 +70,31 @@ impl Timeline {
             list.sort_by(|a, b| a.start.total_cmp(&b.start));
             set_latest(list);
         }
-        let ends = Some(self.visual_ends().collect());
-        self.spans = SpanIndex { lists, ends };
+        self.spans.lists = lists;
+        self.spans.ends = Some(self.visual_ends().collect());
+        self.index_passages();
+    }
+
+    /// The passages must not change afterwards.
+    pub(crate) fn index_passages(&mut self) {
+        let mut of_elements = BTreeMap::<_, Vec<_>>::new();
+        for passage in &self.passages {
+            for side in [passage.from, passage.to] {
+                of_elements.entry(side).or_default().push(passage.frames);
+            }
+        }
+        self.spans.passages = Some(of_elements);
+    }
+
+    /// The frames of each transition from or to the element with this index.
+    pub(super) fn passage_frames(&self, element: usize) -> Vec<FrameRange> {
+        match &self.spans.passages {
+            Some(of_elements) => of_elements.get(&element).cloned().unwrap_or_default(),
+            None => {
+                let own = self.passages.iter().filter(|one| one.touches(element));
+                own.map(|passage| passage.frames).collect()
+            }
+        }
     }
 
     fn visual_ends(&self) -> impl Iterator<Item = MediaTime> {

@@ -73,11 +73,8 @@ impl Timeline {
         let widened = |(from, to): (MediaTime, MediaTime), frames: FrameRange| {
             (from.min(at(frames.start)), to.max(at(frames.end)))
         };
-        let passages = self.passages.iter();
-        let own = passages.filter(|passage| passage.touches(element.index));
-        let (from, to) = own
-            .map(|passage| passage.frames)
-            .fold(self.frame_span(element)?, widened);
+        let own = self.passage_frames(element.index).into_iter();
+        let (from, to) = own.fold(self.frame_span(element)?, widened);
         let covers = self.covers.iter();
         let carried = covers.filter(|cover| cover.element == element.index);
         let carried = carried.map(|cover| cover.frames);
@@ -262,7 +259,7 @@ impl Timeline {
         let lists = self
             .composition
             .lists()
-            .filter(is_visible)
+            .filter(|list| is_visible(list) && !self.composition.transitions_in(*list).is_empty())
             .map(|list| self.passages_in(list));
         let (passages, warnings): (Vec<_>, Vec<_>) = lists.unzip();
         (passages.concat(), warnings.concat())

@@ -46,8 +46,12 @@ pub(crate) fn find(timeline: &Timeline) -> Vec<Cover> {
     let all = footprints(timeline);
     let mut candidates = Vec::from_iter(&all);
     candidates.retain(|one| can_cover(timeline, one.element));
+    let mut by_index = vec![None; elements.len()];
+    for footprint in &all {
+        by_index[footprint.element.index] = Some(footprint);
+    }
     let joined = |passage: &Passage| {
-        let side = |index| all.iter().find(|one| one.element.index == index);
+        let side = |index: usize| *by_index.get(index)?;
         let join = Join {
             timeline,
             all: &all,
@@ -416,13 +420,16 @@ pub(crate) fn without_covers<'a>(timeline: &Timeline, shots: &[&'a Element]) -> 
         let is_longer = own.start <= clip.start && clip.end <= own.end;
         let is_cover = (own == clip || is_longer && !upper.is_footage())
             && may_redact(upper)
-            && lower.is_footage()
             && timeline.order(upper) > timeline.order(lower);
         is_cover.then(|| intersection(bounds(upper)?, bounds(lower)?))?
     };
     let all = 0..shots.len();
-    all.clone()
-        .filter(|upper| all.clone().all(|lower| is_over(*upper, lower).is_none()))
-        .map(|index| shots[index])
-        .collect()
+    let footage = Vec::from_iter(all.clone().filter(|index| shots[*index].is_footage()));
+    all.filter(|upper| {
+        footage
+            .iter()
+            .all(|lower| is_over(*upper, *lower).is_none())
+    })
+    .map(|index| shots[index])
+    .collect()
 }

@@ -204,6 +204,7 @@ impl Timeline {
             timeline.passages.extend(is_rendered.then_some(passage));
         }
         timeline.boxes.painted = clipping::painted_texts(&timeline, measure);
+        timeline.index_passages();
         let (raised, hidden) = hidden_filters::raise(&timeline);
         timeline.raised = raised;
         timeline.hold_to_ends(&open_ended);
