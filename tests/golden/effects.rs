@@ -143,7 +143,8 @@ fn text_fades_by_character() {
         assert_eq!(p[0].ink()[0], u32::MAX, "nothing is there yet");
         // The first letter is whole after half of the time, the last one begins then.
         let [left, _, right, _] = p[2].ink();
-        assert!(left < 10 && right > 150 && right < 240, "{left} {right}");
+        // The underline's outline reaches 1.5 pixels into the last letter's advance.
+        assert!(left < 10 && right > 150 && right < 242, "{left} {right}");
         let rest = p[3].ink();
         assert!(rest[2] > 270, "{rest:?}");
     };

@@ -135,8 +135,9 @@ export type ElementBox = {
   in_flow?: boolean;
   path: string;
   position: number[];
+  used_at?: string | null;
 };
-export type ElementSpan = { end: number; path: string; start: number };
+export type ElementSpan = { end: number; path: string; start: number; used_at?: string | null; variants?: string[] };
 export type ElementSummary = {
   duration?: number | null;
   id?: string | null;

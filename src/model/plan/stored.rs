@@ -130,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                35,
-                "c4f8d9a714e1d635870232546f122033f6f2914a0e4227a38bd01a077589a359"
+                36,
+                "729987a533a28de559714f3797f34ebe0e912878f26cbf6cb544202a5d698e05"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );
