@@ -74,7 +74,10 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
         // As large as it is seen, and no larger: a look does not depend on the source's resolution.
         let mut shown = drawn_region(layer, &bench.area)?;
         if let Some(close_up) = layer.close_up {
-            shown = shown.intersection(layer.camera.source_of(close_up, layer.size))?;
+            shown = shown.intersection(on_grid(
+                layer.camera.source_of(close_up, layer.size),
+                layer.detail,
+            ))?;
         }
         let size = match layer.content {
             Content::Text { .. } | Content::Shape => bench.texels,
@@ -100,6 +103,18 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
     }
     let placement = place(&bench.layer, bench.texels, &bench.area)?;
     Some((bench.finished, placement))
+}
+
+/// `rect` widened to whole pixels at `detail`, but slightly within them, so that rounding adds none.
+fn on_grid(rect: Rect, detail: f64) -> Rect {
+    let [x, y] = [rect.x, rect.y].map(|edge| (edge * detail + 1e-6).floor() / detail);
+    let end = |edge: f64| (edge * detail - 1e-6).ceil() / detail - 1e-10;
+    Rect {
+        x,
+        y,
+        width: end(rect.x + rect.width) - x,
+        height: end(rect.y + rect.height) - y,
+    }
 }
 
 /// `layer` with nothing done to it.

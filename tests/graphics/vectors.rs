@@ -33,11 +33,13 @@ fn scene(fields: &Value, element: &Value) -> Value {
 /// The frame at 1 s, which every backend must match.
 fn on_backends(name: &str, composition: &Value) -> Pixels {
     let (scene, pictures) = staged_at(composition, 10);
-    let largest = pictures
-        .iter()
-        .map(|one| one.frame.width * one.frame.height);
-    // A whole raster at 800 % would have 64 canvases.
-    assert!(largest.max() <= Some(5 * 200 * 100), "{name}");
+    for nested in scene.layers().filter_map(|layer| layer.nested.as_ref()) {
+        // A whole scene at 800 % would have 64 canvases.
+        assert!(
+            nested.scene.width * nested.scene.height <= 5 * 200 * 100,
+            "{name}"
+        );
+    }
     let pixels = drawn(&scene, &pictures);
     against_reference(name, &scene, &pictures, &pixels);
     pixels
@@ -77,7 +79,7 @@ fn an_svg_is_sharp_under_any_magnification() {
     let one = |element: Value| canvas(&[element]);
     let member = scene(&json!({"id": "a"}), &plain);
     let grouped = |element: &Value| {
-        let group = with(json!({"member_ids": ["a"]}), &turned);
+        let group = json!({"id": "g", "member_ids": ["a"], "scale": 8, "rotation_degrees": 30});
         with(one(element.clone()), &json!({"groups": [group]}))
     };
     let cases = [

@@ -189,7 +189,7 @@ pub struct Layer {
     pub backdrop: Option<Backdrop>,
     /// Only the people in `content` and `earlier` are kept.
     pub removes_background: bool,
-    /// It is an SVG whose size changes from frame to frame.
+    /// It is an SVG or a cutout whose size or crop changes from frame to frame.
     pub is_resizing: bool,
     /// The part of the box that is drawn, if an SVG or a nested scene is magnified beyond its usual raster. It covers what
     /// the canvas shows.

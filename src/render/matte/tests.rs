@@ -175,11 +175,11 @@ fn overlap(cutout: &Frame, frame: &Frame, [left, top, right, bottom]: [u32; 4]) 
     both / either
 }
 
-/// The view of a layer that is cropped to these pixels of a frame of `size`.
-fn cropped(size: (u32, u32), edges: [u32; 4]) -> View {
+/// A layer that is cropped to these pixels of a frame of `size`.
+fn cropped(size: (u32, u32), edges: [u32; 4]) -> Layer {
     let [left, top, right, bottom] = edges.map(f64::from);
     let (width, height) = (f64::from(size.0), f64::from(size.1));
-    View::of(&Layer {
+    Layer {
         part: Rect {
             x: left / width,
             y: top / height,
@@ -187,7 +187,7 @@ fn cropped(size: (u32, u32), edges: [u32; 4]) -> View {
             height: (bottom - top) / height,
         },
         ..layer((100.0, 100.0), Homography::IDENTITY)
-    })
+    }
 }
 
 #[test]
@@ -206,7 +206,7 @@ fn the_model_sees_what_a_crop_or_zoom_shows() {
     };
     assert_eq!(short_sighted(&frame, View::WHOLE).1, Verdict::Nobody);
     for source in [&frame, &i420_from_rgba(&frame)] {
-        for view in [cropped(size, webcam), View::of(&zoomed)] {
+        for view in [View::of(&cropped(size, webcam)), View::of(&zoomed)] {
             let (cutout, verdict, inferences) = short_sighted(source, view);
             assert_eq!((verdict, inferences), (Verdict::Clear, 2));
             let overlap = overlap(&cutout, &frame, webcam);
@@ -219,7 +219,7 @@ fn the_model_sees_what_a_crop_or_zoom_shows() {
 fn a_crop_that_shows_too_little_is_cut_from_the_whole_frame() {
     let frame = call((320, 240), &[(160.0, 120.0)], 0);
     let sliver = [150, 0, 170, 240];
-    let (cutout, verdict, _) = short_sighted(&frame, cropped((320, 240), sliver));
+    let (cutout, verdict, _) = short_sighted(&frame, View::of(&cropped((320, 240), sliver)));
     assert_eq!(verdict, Verdict::Clear);
     assert!(overlap(&cutout, &frame, sliver) > 0.98);
 }
@@ -229,7 +229,11 @@ fn a_moving_crop_has_few_views_and_each_covers_it() {
     let size = (1000, 1000);
     let mut views = Vec::new();
     for left in 0..500 {
-        let view = cropped(size, [left, 0, left + 300, 1]);
+        let mut layer = cropped(size, [left, 0, left + 300, 1]);
+        let [at_rest, _] = View::of(&layer).pixels((1000, 1000));
+        assert!((300..=302).contains(&at_rest.len()), "{at_rest:?}");
+        layer.is_resizing = true;
+        let view = View::of(&layer);
         let [columns, rows] = view.pixels((1000, 1000));
         let left = left as usize;
         assert!(columns.start <= left && columns.end >= left + 300 && columns.len() < 340);

@@ -42,9 +42,19 @@ impl View {
             spans = [0.0..1.0, 0.0..1.0];
         }
         let [columns, rows] = spans;
+        let axis = |span, crop_start: f64, crop_length: f64| {
+            let [start, end] = snapped(span, crop_start, crop_length, MIN_STEPS);
+            if layer.is_resizing {
+                return [start, end];
+            }
+            // A body that ends inside the view, at the edge of a webcam's image, gets a soft outline there.
+            let [first, last] = snapped(0.0..1.0, crop_start, crop_length, SIDE as f64);
+            let start = start.clamp(first, last - 1);
+            [start, end.clamp(start + 1, last)]
+        };
         Self([
-            snapped(columns, layer.part.x, layer.part.width),
-            snapped(rows, layer.part.y, layer.part.height),
+            axis(columns, layer.part.x, layer.part.width),
+            axis(rows, layer.part.y, layer.part.height),
         ])
     }
 
@@ -64,12 +74,13 @@ fn in_box(start: f64, length: f64, box_length: f64) -> Range<f64> {
     fraction(-margin)..fraction(box_length + margin)
 }
 
-/// The grid lines around a `span` of a crop, which is in fractions of the source.
-fn snapped(span: Range<f64>, crop_start: f64, crop_length: f64) -> [usize; 2] {
+/// The grid lines around a `span` of a crop, which is in fractions of the source. At least `steps` cells lie between them,
+/// unless they would be smaller than a unit.
+fn snapped(span: Range<f64>, crop_start: f64, crop_length: f64, steps: f64) -> [usize; 2] {
     let [start, end] =
         [span.start, span.end].map(|edge| (crop_start + edge * crop_length) * SIDE as f64);
-    let step = libm::exp2(libm::log2((end - start) / MIN_STEPS).floor()).max(1.0);
-    let units = |steps: f64| usize::try_from(whole(steps * step)).unwrap_or(0);
+    let step = libm::exp2(libm::log2((end - start) / steps).floor()).max(1.0);
+    let units = |cells: f64| usize::try_from(whole(cells * step)).unwrap_or(0);
     let first = units((start / step + 1e-9).floor()).min(SIDE - 1);
     [
         first,

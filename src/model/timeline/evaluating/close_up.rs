@@ -4,6 +4,7 @@
 use shaders::raster::Pass;
 
 use super::drawn::{Edges, both, grown, intersection, of_rect};
+use super::layout::MOST_DETAIL;
 use super::looks;
 use super::nesting::View;
 use crate::composition::Element;
@@ -15,10 +16,12 @@ use crate::timeline::Timeline;
 const TOLERANCE: f64 = 1.05;
 /// The largest raster of a close-up. It covers a 4K canvas at any rotation.
 const MAX_PIXELS: f64 = 20e6;
+/// The same with passes or a decoration, whose images must fit a worker of 1 GiB.
+const MAX_PROCESSED_PIXELS: f64 = 6e6;
 /// The longest side on which the renderer draws passes and decorations.
 const MAX_SIDE: f64 = 8188.0;
-/// The largest raster of an SVG with passes that need all of its box, in canvases.
-const MAX_WHOLE_CANVASES: f64 = 4.0;
+/// The largest raster of an SVG with passes that need all of its box. An effect holds several images of that size.
+const MAX_WHOLE_PIXELS: f64 = 4.5e6;
 /// A close-up follows the canvas in steps of this fraction of its width and height together, so that frames share it.
 const STEP: f64 = 1.0 / 16.0;
 
@@ -100,15 +103,20 @@ fn frame(layer: &Layer, sight: &Sight, wanted: f64, (width, height): (f64, f64))
     let step = (STEP * (width + height)).ceil() / detail;
     let [left, top, right, bottom] = sight.visible.map(|edge| edge / step);
     let edges = [left.floor(), top.floor(), right.ceil(), bottom.ceil()];
-    // Slightly within whole pixels, so that rounding adds none.
-    let close_up = rect(grown(edges.map(|edge| edge * step), (-1e-10, -1e-10)));
+    let close_up = rect(edges.map(|edge| edge * step));
     // A decoration is drawn after the camera, and all else before it.
     let drawn = match layer.decoration {
         Some(_) => close_up,
         None => layer.camera.source_of(close_up, layer.size),
     };
+    let is_plain = layer.passes.is_empty() && layer.decoration.is_none();
+    let limit = if is_plain {
+        MAX_PIXELS
+    } else {
+        MAX_PROCESSED_PIXELS
+    };
     // Twice the canvas's bounding box at the worst rotation.
-    let max_pixels = MAX_PIXELS.min((width + height).powi(2));
+    let max_pixels = limit.min((width + height).powi(2));
     let max_detail = (max_pixels / (drawn.width * drawn.height)).sqrt();
     let max_detail = max_detail.min(MAX_SIDE / drawn.width.max(drawn.height));
     (close_up, detail.min(max_detail))
@@ -189,8 +197,9 @@ impl Timeline {
                 layer.detail = detail;
             }
         } else if is_blurred || view.is_close_up {
-            let max_pixels = MAX_PIXELS.min(MAX_WHOLE_CANVASES * canvas.0 * canvas.1);
-            let max_detail = (max_pixels / (size.0 * size.1)).sqrt();
+            let max_detail = (MAX_WHOLE_PIXELS / (size.0 * size.1))
+                .sqrt()
+                .max(usual.min(MOST_DETAIL));
             let detail = stepped(&layer, wanted).min(max_detail.min(MAX_SIDE / size.0.max(size.1)));
             if (detail > usual || view.is_close_up)
                 && let Some(animated) = self.animated(element, at)

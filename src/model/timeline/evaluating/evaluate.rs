@@ -243,7 +243,7 @@ impl Timeline {
             backdrop: None,
             removes_background: element.removes_background(),
             close_up: None,
-            is_resizing: is_vector
+            is_resizing: (is_vector || element.removes_background())
                 && (self.is_resizing(element, at) || moved.is_some_and(|moved| moved.is_resized)),
         });
         Some(filter_blur::apply(layer, blur))
