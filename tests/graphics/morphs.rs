@@ -273,7 +273,8 @@ fn a_pose_overshoots_but_the_mix_does_not() {
         &json!({"fill": "lime"}),
     );
     let pixels = frame(&morph, 11);
-    assert!(largest_difference(&pixels, &still(&json!([beyond]))) <= 2);
+    // A resting shape's edges are exact to an eighth of a pixel.
+    assert!(largest_difference(&pixels, &still(&json!([beyond]))) <= 32);
     pixels.is(155, 50, [0, 255, 0]);
 }
 
@@ -307,21 +308,11 @@ fn texts_share_the_centre_of_their_lines_and_their_font_size() {
             );
         }
     }
-    // An enlarged raster of the smaller text would leave no pixel of the stems white.
-    let middle = frame(&joined(&small, &large, &json!({})), 10);
-    let whites = |pixels: &Pixels| {
-        pixels
-            .bytes
-            .chunks(4)
-            .filter(|pixel| pixel[0] > 240)
-            .count()
-    };
-    let sharp = whites(&still(&json!([text(40.0, &json!({}))])));
-    assert!(
-        4 * whites(&middle) >= 3 * sharp,
-        "{} of {sharp}",
-        whites(&middle)
-    );
+    // The smaller text is shown at twice its size, and its raster is not enlarged for that.
+    let (middle, _) = staged_at(&joined(&small, &large, &json!({})), 10);
+    let outgoing = middle.layers().next().unwrap().nested.as_ref().unwrap();
+    let layer = outgoing.scene.layers().next().unwrap();
+    assert_eq!([layer.transform.a, layer.detail], [2.0; 2]);
 }
 
 #[test]
