@@ -113,6 +113,9 @@ impl Sheet {
                     if item.name == "morph" {
                         element["morph_name"] = json!("tile");
                         element["scale"] = json!(scale);
+                    } else if item.name == "cut" {
+                        // It draws nothing, so an opaque first source would hide the second.
+                        element["opacity"] = json!(80);
                     }
                     timed[field] = element["id"].clone();
                 }
