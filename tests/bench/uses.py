@@ -6,6 +6,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+import sources
 from server import serve
 
 ROWS = 10_000
@@ -54,7 +55,7 @@ def dry_run(binary: Path, media: Path, request: Json, count: int) -> float:
 
 def measure(binary: Path, media: Path) -> bool:
     """Returns whether both ratios are within their bounds."""
-    media.mkdir(parents=True, exist_ok=True)
+    sources.copy_originals(media)
     ten = template(10, is_pasted=False)
     comparisons = [
         (f"Ten uses / pasted, {ROWS:,} rows", [ten, template(10, is_pasted=True)], ROWS, MAX_TWIN_RATIO),

@@ -555,7 +555,8 @@ impl Expanded {
     /// Gives warnings the template's paths.
     pub fn locate(&self, mut warnings: Vec<Warning>) -> Vec<Warning> {
         for warning in &mut warnings {
-            let path = self.origin(&warning.path).0;
+            let Origin { path, copy } = self.origins.of(&warning.path);
+            self.origins.name_uses(&mut warning.message, copy);
             if let Some(rest) = warning.message.strip_prefix(&format!("{} ", warning.path)) {
                 warning.message = format!("{path} {rest}");
             }
