@@ -162,6 +162,11 @@ pub fn editor_schema() -> Value {
         .filter(|(name, one)| *name == "element" || one["properties"]["use"].is_object());
     let items = with_use.map(|(name, _)| name.clone()).collect();
     allow_uses(&mut schema, &items);
+    schema["properties"]["include"] = json!({
+        "type": ["array", "null"],
+        "items": {"type": "string"},
+        "description": "Only in the CLI: paths of files whose `define`, `let`, `variables` and `custom_animations` are added.",
+    });
     schema
 }
 
