@@ -115,7 +115,8 @@ export function fieldsIn(root: Schema, group: Field, value: Values): Field[] {
 }
 
 export function canvasFieldsOf(root: Schema): Field[] {
-  return declaredFields(root, root);
+  // Only the CLI resolves `include`.
+  return declaredFields(root, root).filter(({ name }) => name !== "include");
 }
 
 /** The value that the element at `path` takes from the nearest box, scene or composition. */
