@@ -280,6 +280,13 @@ async fn a_new_leader_finishes_an_erasure_that_started_during_a_batch() -> Resul
         .slots(1);
     let options = Cluster::new(3, &options).await?.servers();
     let mut servers = try_join_all(options.iter().map(NodeOptions::start)).await?;
+    // A new cluster has a leader before it has the level that a render needs.
+    for server in &servers {
+        wait_until("the server is ready", async || {
+            Ok(server.api()?.get("/readyz").await?.status == 200)
+        })
+        .await?;
+    }
     let lost = leader(&servers, &Client::open(servers[0].api()?)).await?;
     let keys = Keys::new(&other(&servers, lost)?).await?;
     let admin = keys.admin();
