@@ -39,6 +39,10 @@ impl FileLink {
     }
 
     pub(crate) fn parse(url: &str, path: &str) -> Option<Self> {
+        // The signature is in the query. Most sources have none, and a batch checks them for each row.
+        if !url.contains('?') {
+            return None;
+        }
         let parsed = Url::parse(url).ok()?;
         // A proxy's path may precede it.
         let [.., "files", job, part, filename] = Vec::from_iter(parsed.path_segments()?)[..] else {
