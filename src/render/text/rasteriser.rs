@@ -109,7 +109,7 @@ impl Rasteriser<'_> {
         self.layers(vec![run]).whole()
     }
 
-    /// Rasterises runs of one text together, so that no outline lies on a neighbour's letter.
+    /// Rasterises runs of one text together, so that no outline covers a neighbour's letter.
     pub(super) fn layers(&mut self, mut runs: Vec<Run>) -> Layers {
         runs.sort_by_key(|run| run.opacity);
         if runs.len() > 1 {

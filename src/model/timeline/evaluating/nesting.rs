@@ -45,7 +45,7 @@ pub(crate) struct View<'a> {
     pub(crate) fixed_box: Option<Edges>,
     /// The time at which videos and animated images are sampled, if that is not the layout's.
     pub(crate) footage_time: Option<MediaTime>,
-    /// Whether it is the canvas of a close-up, or lies within one.
+    /// Whether it is the canvas of a close-up, or nested in one.
     pub(crate) is_close_up: bool,
     /// What a morph does to the elements, in one of its sides.
     pub(crate) moves: Option<&'a Moves>,
