@@ -55,6 +55,19 @@ macro_rules! simd {
     };
 }
 
+/// Asks for the cache line at `address`, which need not be valid. Only x86-64 has a stable intrinsic for it.
+#[inline(always)]
+pub fn prefetch<T>(address: *const T) {
+    #[cfg(target_arch = "x86_64")]
+    #[expect(unsafe_code, reason = "calls a function with a target feature")]
+    // SAFETY: every x86-64 CPU supports SSE, and a prefetch never faults.
+    unsafe {
+        std::arch::x86_64::_mm_prefetch::<{ std::arch::x86_64::_MM_HINT_T0 }>(address.cast());
+    }
+    #[cfg(not(target_arch = "x86_64"))]
+    let _ = address;
+}
+
 /// Adding 2²³ rounds a small non-negative number to an integer, which is then in the low mantissa bits.
 const ROUNDING_BIAS: f32 = 8_388_608.0;
 

@@ -7,7 +7,7 @@ use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::single;
 use shaders::cpu::{Axis, Rows};
 use shaders::programs::blend::Mode;
-use shaders::programs::composite::cpu::Warp;
+use shaders::programs::composite::warp::Warp;
 
 use super::frames::Bitmap;
 use crate::PixelRect;
@@ -208,7 +208,14 @@ fn column_filter(placement: &Placement, rect: PixelRect, limits: (i64, i64)) -> 
     // Every column pays for the widest tent, which is too much near the horizon.
     let max_radius = 4.0 * ((limits.1 - limits.0) as f64 / f64::from(rect.width)).max(1.0);
     let is_even = spots.iter().all(|spot| spot.radius.0 <= max_radius);
-    is_even.then(|| {
+    // The integer warp is faster alone.
+    let is_narrow = [rect.y, rect.y + rect.height].into_iter().all(|y| {
+        [rect.x, rect.x + rect.width].into_iter().all(|x| {
+            let spot = placement.at(x.into(), y.into());
+            spot.is_some_and(|spot| spot.radius.0.max(spot.radius.1) <= Warp::MAX_NARROW_RADIUS)
+        })
+    });
+    (is_even && !is_narrow).then(|| {
         Axis::varying_tent(spots.len(), limits, |x| {
             (spots[x].texel.0, spots[x].radius.0)
         })
@@ -228,6 +235,7 @@ fn warp(mut image: Image, placement: &Placement, rect: PixelRect, shortcuts: boo
         texels: [first, last],
         radius: placement.radius(),
         filtered_from: None,
+        shortcuts,
     };
     if shortcuts && let Some(mut horizontal) = column_filter(placement, rect, (first.0, last.0)) {
         let rows = match image {

@@ -1,6 +1,7 @@
 //! Draws one layer.
 
 pub mod cpu;
+pub mod warp;
 
 use super::part;
 use crate::Shader;
