@@ -22,6 +22,8 @@ pub(crate) use node::Node;
 use serde::{Deserialize, Serialize};
 pub use taps::{RESAMPLE, Resample, Taps};
 
+pub use crate::filters::motion::shifts::ShiftedMean;
+
 use crate::Shader;
 use crate::cpu::simd::single;
 use crate::uniform::uniform;

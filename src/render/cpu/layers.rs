@@ -10,7 +10,7 @@ use shaders::raster::Pass;
 
 use super::frames::Bitmap;
 use super::place::{Image, faded, stack};
-use super::{CpuCompositor, reduce};
+use super::{CpuCompositor, reduce, streak};
 use crate::cache::PictureKey;
 use crate::change::{Changing, Mixed};
 use crate::geometry::Placement;
@@ -99,23 +99,33 @@ impl CpuCompositor {
         let last = stages.split_last();
         if is_opaque(&picture.frame) || !self.shortcuts && last.is_some() {
             return match last {
-                Some((stage, before)) => {
-                    Image::Lazy(self.stage(picture, before, stage, &stage.passes))
-                }
+                Some((stage, before)) => self.staged(picture, before, stage),
                 None => Image::Stored(Bitmap::opaque(picture.frame.clone())),
             };
         }
         let key = (PictureKey::of(picture), stages.to_vec());
         Image::Stored(self.bitmaps.get(&key).unwrap_or_else(|| {
             let bitmap = match last {
-                Some((stage, before)) => {
-                    Bitmap::collect(self.stage(picture, before, stage, &stage.passes))
-                }
+                Some((stage, before)) => self.staged(picture, before, stage).into_rgba(),
                 None => Bitmap::new(picture.frame.clone()),
             };
             self.bitmaps
                 .insert(key, bitmap.frame.planes[0].data.len(), bitmap)
         }))
+    }
+
+    /// [`Self::stage`] with all its passes.
+    fn staged(&mut self, picture: &Picture, before: &[Offscreen], stage: &Offscreen) -> Image {
+        if self.shortcuts
+            && before.is_empty()
+            && let Some(passes) = streak::shifts(stage, (picture.frame.width, picture.frame.height))
+        {
+            return Image::Stored(streak::smear(
+                self.image(picture, before).into_rgba(),
+                &passes,
+            ));
+        }
+        Image::Lazy(self.stage(picture, before, stage, &stage.passes))
     }
 
     /// Whether the picture has no transparency after `stages`.

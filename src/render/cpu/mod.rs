@@ -4,6 +4,7 @@ pub(crate) mod frames;
 mod layers;
 pub(crate) mod place;
 mod reduce;
+mod streak;
 #[cfg(test)]
 mod tests;
 

@@ -1,6 +1,8 @@
-//! The reduction before a warp against the plain filter.
+//! The shortcuts of warps and streaks against the plain kernels.
 
 use framelane_model::scene::{Homography, Layer, Rect};
+use shaders::pose::Streak;
+use shaders::raster::Pass;
 
 use super::*;
 use crate::pixels::rgba_frame;
@@ -55,6 +57,16 @@ fn pixels(cpu: &mut CpuCompositor, graph: &Graph, pictures: &[Picture]) -> Vec<u
     cpu.draw(graph, pictures).unwrap().planes[0].data.to_vec()
 }
 
+/// Of the red channel.
+fn psnr(fast: &[u8], plain: &[u8]) -> f64 {
+    let reds = fast.iter().zip(plain).step_by(4);
+    let squares: f64 = reds
+        .clone()
+        .map(|(a, b)| f64::from(a.abs_diff(*b)).powi(2))
+        .sum();
+    10.0 * libm::log10(255.0 * 255.0 * reds.len() as f64 / squares)
+}
+
 #[test]
 fn a_reduced_warp_matches_the_plain_one_across_the_thresholds() {
     const MIN_PSNR: f64 = 42.0;
@@ -77,12 +89,7 @@ fn a_reduced_warp_matches_the_plain_one_across_the_thresholds() {
         );
         let plain = pixels(&mut CpuCompositor::new(0), &graph, &pictures);
         assert_eq!(fast != plain, is_reduced, "{density:?}");
-        let reds = fast.iter().zip(&plain).step_by(4);
-        let squares: f64 = reds
-            .clone()
-            .map(|(a, b)| f64::from(a.abs_diff(*b)).powi(2))
-            .sum();
-        let psnr = 10.0 * libm::log10(255.0 * 255.0 * reds.len() as f64 / squares);
+        let psnr = psnr(&fast, &plain);
         assert!(psnr >= MIN_PSNR, "{density:?}: {psnr:.1} dB");
     }
 }
@@ -105,5 +112,72 @@ fn a_rotating_still_is_reduced_once() {
             pictures[0].frame = blank.clone();
         }
         assert!(pixels(&mut warm, &graph, &pictures) == cold, "{degrees}°");
+    }
+}
+
+/// The pixels with shortcuts, and the reference renderer's.
+fn against_reference(layer: Layer, frame: Frame, canvas: (u32, u32)) -> [Vec<u8>; 2] {
+    let pictures = [Picture::new(1, frame, layer.area)];
+    let scene = scene(canvas, vec![layer]);
+    let graph = Graph::whole(&scene, &pictures);
+    let reference = crate::reference::draw(&scene, &pictures, graph.region).unwrap();
+    let mut cpu = CpuCompositor::new(0).with_shortcuts();
+    [
+        pixels(&mut cpu, &graph, &pictures),
+        reference.planes[0].data.to_vec(),
+    ]
+}
+
+#[test]
+fn an_integer_warp_keeps_fine_stripes_at_the_widest_radius_of_each_tap_count() {
+    let frame = zone_plate();
+    for (density, degrees, tilt) in [
+        (0.7, 33.0, 0.0),
+        (1.0, 4.0, 0.0),
+        (1.06, 4.0, 0.0),
+        (1.56, 100.0, 0.0),
+        (2.06, 200.0, 0.0),
+        (1.0, 0.0, 0.001),
+        (1.5, 7.0, 0.0015),
+    ] {
+        let (graph, pictures) = warped(&frame, (density, density), degrees, tilt);
+        let [fast, plain] = [
+            CpuCompositor::new(0).with_shortcuts(),
+            CpuCompositor::new(0),
+        ]
+        .map(|mut cpu| pixels(&mut cpu, &graph, &pictures));
+        let psnr = psnr(&fast, &plain);
+        assert!(
+            (45.0..f64::INFINITY).contains(&psnr),
+            "{density}, {tilt}: {psnr:.1} dB"
+        );
+    }
+}
+
+#[test]
+fn a_shifted_streak_matches_the_reference() {
+    let side = f64::from(SIDE);
+    let mut words = zone_plate().planes[0].data.to_vec();
+    for (n, pixel) in words.as_chunks_mut().0.iter_mut().enumerate() {
+        if n % 97 < 30 || n / index(SIDE) % 50 < 20 {
+            *pixel = [0; 4];
+        }
+    }
+    for frame in [zone_plate(), rgba_frame(SIDE, SIDE, words)] {
+        for (x, y) in [(41.3, 0.0), (0.0, -9.0), (-20.0, 33.3)] {
+            let poses =
+                (-4..=4).map(|step| shift(x * f64::from(step) / 8.0, y * f64::from(step) / 8.0));
+            let streak = Streak::steady(&Vec::from_iter(poses), libm::hypot(x, y)).unwrap();
+            let layer = Layer {
+                passes: vec![Pass::filter(streak.filter((0.0, 0.0)))],
+                ..layer((side, side), shift(-10.0, 6.0))
+            };
+            let picture = Picture::new(1, frame.clone(), layer.area);
+            let (stages, _) = crate::offscreen::stages(&layer, &picture).unwrap();
+            assert!(streak::shifts(&stages[0], (SIDE, SIDE)).is_some());
+            let [fast, reference] = against_reference(layer, frame.clone(), (SIDE, SIDE));
+            let mut codes = fast.iter().zip(&reference);
+            assert!(codes.all(|(a, b)| a.abs_diff(*b) <= 2), "{x}, {y}");
+        }
     }
 }

@@ -1,5 +1,6 @@
 //! What motions do to the pixels of a whole element.
 
+pub(crate) mod shifts;
 pub(crate) mod streak;
 
 use serde::{Deserialize, Serialize};
