@@ -50,6 +50,7 @@ fn auto_means_crf_with_a_selected_encoder_and_with_its_fallback() {
         let expected = encode(engine.encode(&settings, &EncodeMode::Plain, &file).unwrap());
         for (class, holds) in [
             (SegmentClass::Photos, vec![]),
+            (SegmentClass::ColorShift, vec![]),
             (SegmentClass::Graphics, vec![1]),
         ] {
             let mode = EncodeMode::Auto { class, holds };

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use framelane::composition::time::FrameRate;
 use framelane::media::{Conformance, EncodeMode, EncodeSettings, JoinSettings, MediaEngine};
 use framelane::output::{Container, VideoCodec};
-use framelane::plan::SegmentClass::{self, Graphics, Photos};
+use framelane::plan::SegmentClass::{self, ColorShift, Graphics, Photos};
 use framelane_types::FrameRange;
 use proptest::prelude::*;
 
@@ -195,6 +195,7 @@ fn constant_qp_segments_join_with_crf_and_skip_frames_in_any_order() {
     };
     let kinds = [
         auto(Photos, 19, 1),
+        auto(ColorShift, 8, 1),
         auto(Graphics, 10, 1),
         auto(Graphics, 1, 1),
         auto(Graphics, 3, 2),

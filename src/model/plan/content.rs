@@ -197,26 +197,23 @@ pub(super) fn styled_texts(timeline: &Timeline) -> impl Iterator<Item = (&TextSt
 
 /// Replaces a transition's seed, which derives from IDs or URLs, by its effect: only some filters use it.
 fn take_seed(transition: &mut Change) -> Option<Vec<u8>> {
-    let Change {
-        progress,
-        speed,
-        clock,
-        duration,
-        part,
-        ..
-    } = *transition;
+    let moment = moment(transition);
     transition.clock.seed = 0;
     let Some(Mixing::Filter(filter)) = transition.transition.mixing else {
         return Some(Vec::new());
     };
-    let edges = [part.x, part.y, part.x + part.width, part.y + part.height];
-    encoded(&filter(&Moment {
-        progress,
-        speed,
-        edges,
-        clock,
-        duration,
-    }))
+    encoded(&filter(&moment))
+}
+
+pub(super) fn moment(transition: &Change) -> Moment {
+    let part = transition.part;
+    Moment {
+        progress: transition.progress,
+        speed: transition.speed,
+        edges: [part.x, part.y, part.x + part.width, part.y + part.height],
+        clock: transition.clock,
+        duration: transition.duration,
+    }
 }
 
 pub(super) fn encoded(value: &impl Serialize) -> Option<Vec<u8>> {

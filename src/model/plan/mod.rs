@@ -32,7 +32,7 @@ pub use own_files::OwnFile;
 pub use passes::split_by_passes;
 pub use preview::{Placeholder, placeholders};
 pub use probe::{Probe, ProbeAudio, ProbeColor};
-pub use rate_control::{SegmentAnalysis, SegmentClass};
+pub use rate_control::{SegmentAnalysis, SegmentClass, is_static};
 pub use reads::Reads;
 pub use request::{RequestObject, RequestObjectError};
 pub use reuse::{Copied, Reuse};

@@ -139,7 +139,7 @@ fn pass_pixels(
 }
 
 /// The passes of its motion blur, if `layer` is the one that smears `element`, and perhaps its neighbours.
-fn streak_passes(element: &Element, layer: &Layer) -> Option<usize> {
+pub(super) fn streak_passes(element: &Element, layer: &Layer) -> Option<usize> {
     let wraps_itself = layer.nested.as_ref()?.elements.first() == Some(&Some(element.index));
     match &layer.passes[..] {
         [Pass::Filter { filter, .. }]

@@ -3,6 +3,7 @@
 //! It depends on the segment's scenes alone. Cache keys are made of the same scenes, so equal keys give equal bytes.
 
 mod classifier;
+mod color_shift;
 #[cfg(test)]
 mod tests;
 
@@ -22,8 +23,10 @@ const MIN_STATIC_FRAMES: u64 = 15;
 /// The kinds of segment that `rate_control: auto` encodes at a constant QP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SegmentClass {
-    /// Text, shapes and small images, over large images and gradients that are at rest.
+    /// Text, shapes, SVGs and small images, over large images and gradients that are at rest.
     Graphics,
+    /// Graphics in which a large area changes its colour gradually.
+    ColorShift,
     /// Large images that move or fade almost throughout.
     Photos,
 }
@@ -65,12 +68,12 @@ impl Plan {
         let mut holds = Some(Vec::<u32>::new());
         let mut previous = None;
         for frame in segment.iter() {
-            let scene = self.timeline.evaluate(frame).scene;
+            let evaluated = self.timeline.evaluate(frame);
             if let Some(classifier) = &mut classifier {
-                classifier.add(&scene);
+                classifier.add(&evaluated);
             }
             if let Some(holds) = &mut holds {
-                let current = encoded(&scene);
+                let current = encoded(&evaluated.scene);
                 match holds.last_mut() {
                     Some(hold) if current.is_some() && current == previous => *hold += 1,
                     _ => holds.push(1),
@@ -101,11 +104,16 @@ impl Plan {
     }
 }
 
+/// Whether a segment with these `holds` has enough repeats for skip frames, whatever its class and `rate_control`.
+pub fn is_static(holds: &[u32], frames: u64) -> bool {
+    holds.len() as u64 <= frames / MIN_MEAN_HOLD
+}
+
 /// A VP9 frame after a skip frame must be error-resilient, which costs bits. So a segment that is not static skips
 /// only the repeats at its end.
 fn vp9_holds(holds: Vec<u32>, frames: u64) -> Vec<u32> {
     match holds.last() {
-        Some(&last) if holds.len() as u64 > frames / MIN_MEAN_HOLD => {
+        Some(&last) if !is_static(&holds, frames) => {
             (u64::from(last)..frames).map(|_| 1).chain([last]).collect()
         }
         _ => holds,

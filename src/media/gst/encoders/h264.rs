@@ -7,7 +7,8 @@ use super::{Encoder, ending, pace, set_preset};
 use crate::bitstream::avc::ParameterSets;
 use crate::{EncodeSettings, MediaError};
 use framelane_model::output::VideoCodec;
-use framelane_model::plan::SegmentClass;
+use framelane_model::plan::{SegmentClass, is_static};
+use framelane_types::FrameRate;
 
 pub(super) const ENCODER: Encoder = Encoder {
     codec: VideoCodec::H264,
@@ -18,7 +19,7 @@ pub(super) const ENCODER: Encoder = Encoder {
     parser: Some("h264parse"),
     muxer: "mp4mux",
     tidy: None,
-    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending auto=2",
+    revision: "x264 sliced-threads cpu-independent=1 vbv=0 bframes=3 high ending auto=3",
 };
 
 fn stored() -> gst::Caps {
@@ -60,10 +61,13 @@ pub(in crate::gst) fn auto(
     class: SegmentClass,
 ) -> Result<(), MediaError> {
     /// MB-tree, which `qcomp=1` turns off, and frame type decisions analyse every frame. B-frames add up to 3 to the QP.
-    const SHARED: &str = "cpu-independent=1:qcomp=1:b-adapt=0:scenecut=0:subme=1:pbratio=1.41";
+    const SHARED: &str = "cpu-independent=1:qcomp=1:scenecut=0:pbratio=1.41";
+    /// At lower frame rates, graphics move too far between P-frames for a fixed number of B-frames.
+    const MIN_FIXED_PATTERN_FPS: f64 = 20.0;
     let end = settings.frames.max(1);
     // MB-tree saves more at a draft's CRF, which one more step makes up for.
     let base = settings.crf.saturating_add(u8::from(settings.crf >= 28));
+    let base = base.saturating_add_signed(qp_offset(settings.rate));
     let zones = |keyframe: i8, others: i8| {
         let [keyframe, others] =
             [keyframe, others].map(|offset| base.saturating_add_signed(offset).min(51));
@@ -71,17 +75,34 @@ pub(in crate::gst) fn auto(
     };
     // Zones set the QPs of the keyframe and the P-frames. `pass=quant` would change the PPS, and turn off adaptive
     // quantisation, without which gradients band.
-    let options = match class {
-        // A static segment's keyframe has the same QP, so nothing pulses between the two.
-        SegmentClass::Graphics => zones(-2, 3),
-        SegmentClass::Photos => {
-            // Seven would change the SPS.
-            set(encoder, "bframes", 5_u32)?;
-            // A photo moves as a whole, so it needs no inter partitions.
-            format!("aq-strength=0.5:partitions=i8x8,i4x4:{}", zones(-4, 2))
-        }
+    let (options, zones) = match class {
+        // A static segment's keyframe has the same QP at 30 fps, so nothing pulses between the two.
+        SegmentClass::Graphics => ("subme=1", zones(-2, 3)),
+        // Decimation would drop the small residuals around edges, which add up to a halo. Weighted prediction of a
+        // fade needs `subme=2`.
+        SegmentClass::ColorShift => ("subme=2:dct-decimate=0:aq-strength=0.75", zones(-2, 4)),
+        // A photo moves as a whole, so it needs no inter partitions.
+        SegmentClass::Photos => ("subme=1:aq-strength=0.5:partitions=i8x8,i4x4", zones(-4, 2)),
     };
-    set(encoder, "option-string", format!("{SHARED}:{options}"))
+    if class != SegmentClass::Graphics {
+        // Seven would change the SPS.
+        set(encoder, "bframes", 5_u32)?;
+    }
+    let adapts = class != SegmentClass::Photos && fps(settings.rate) < MIN_FIXED_PATTERN_FPS;
+    let b_adapt = u8::from(adapts);
+    let options = format!("{SHARED}:b-adapt={b_adapt}:{options}:{zones}");
+    set(encoder, "option-string", options)
+}
+
+fn fps(rate: FrameRate) -> f64 {
+    f64::from(rate.numerator()) / f64::from(rate.denominator())
+}
+
+/// What CRF adds to the QPs that it has at 30 fps. With x264's default `qcomp` of 0.6, the quantiser's step grows with
+/// the frame rate to the power of 0.4, between 1 and 100 fps. It doubles every 6 QP.
+#[expect(clippy::cast_possible_truncation, reason = "between -12 and 4")]
+fn qp_offset(rate: FrameRate) -> i8 {
+    (6.0 * 0.4 * libm::log2(fps(rate).clamp(1.0, 100.0) / 30.0)).round() as i8
 }
 
 /// Reconfigures the encoder for frames that are rewritten for `target`. `holds`: how often each is shown, unless once.
@@ -95,7 +116,14 @@ pub(in crate::gst) fn conform(
     let zones = if holds.is_empty() {
         ending(settings.frames)
     } else {
-        hold_zones(holds, settings.frames, pace(settings)?)
+        // A static segment has the same QPs as with `rate_control: crf`. Any other would get that CRF.
+        let follows_rate = class.is_some() && !is_static(holds, settings.frames);
+        let offset = if follows_rate {
+            qp_offset(settings.rate)
+        } else {
+            0
+        };
+        hold_zones(holds, settings.frames, pace(settings)?, offset)
     };
     // From subme 6, which starts at `fast`, psy-RD shifts the chroma QP offset, and I_PCM macroblocks are possible, whose
     // alignment a new header would break.
@@ -122,13 +150,14 @@ pub(in crate::gst) fn conform(
 }
 
 /// Gives each frame the QP that MB-tree would, if it saw the repeats. Most of the first frame lasts for all `frames`.
-fn hold_zones(holds: &[u32], frames: u64, pace: usize) -> String {
+fn hold_zones(holds: &[u32], frames: u64, pace: usize, qp_offset: i8) -> String {
     /// Each preset's lookahead. The two fastest have no MB-tree, and refine static frames instead.
     const REACH: [u64; 10] = [80, 80, 12, 20, 30, 40, 50, 60, 60, 60];
     let lifetimes =
         std::iter::once(frames).chain(holds.iter().skip(1).map(|hold| u64::from(*hold)));
+    let scale = 0.56 * libm::exp2(-f64::from(qp_offset) / 6.0);
     let zones = lifetimes.enumerate().map(|(frame, lifetime)| {
-        let factor = 0.56 * libm::cbrt(lifetime.min(REACH[pace]) as f64);
+        let factor = scale * libm::cbrt(lifetime.min(REACH[pace]) as f64);
         format!("{frame},{frame},b={factor:.2}")
     });
     // `qcomp=1` turns MB-tree off, and keeps x264 from lowering the QP of simple frames.

@@ -140,9 +140,9 @@ object! {
         /// Copies the H.264 GOPs that are shown unchanged, instead of encoding them again. The source must match the
         /// output's size and frame rate. Copied video and audio keep their own bitrate.
         smart_copy: bool, or "false" = Bool;
-        /// `auto`, which is recommended for designs, encodes segments without video faster, at a similar size and quality. It
-        /// applies to x264 with the default video settings or `draft` quality, and otherwise means `crf`.
-        rate_control: RateControl, or "\"crf\"" = Choice::<RateControl>::NEW;
+        /// `auto` encodes segments without video faster than `crf`, at a similar size and quality. It applies to x264
+        /// with the default video settings or `draft` quality, and otherwise means `crf`.
+        rate_control: RateControl, or "\"auto\"" = Choice::<RateControl>::NEW;
     }
 
     /// External storage that the finished output is copied to.

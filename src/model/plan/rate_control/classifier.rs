@@ -1,6 +1,6 @@
 //! Finds a segment's [`SegmentClass`] from its scenes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use framelane_types::Digest;
 use shaders::catalogue::Mixing;
@@ -8,13 +8,15 @@ use shaders::programs::grade::Step;
 use shaders::raster::Pass;
 
 use super::SegmentClass;
-use crate::composition::{Fill, Rgba};
+use super::color_shift::{ColorShift, Paint};
+use crate::composition::{Element, Fill, Rgba};
 use crate::plan::content::{encoded, styled_texts};
-use crate::scene::{Content, Layer, Node, Scene};
+use crate::plan::passes::streak_passes;
+use crate::scene::{Change, Content, Evaluated, Layer, Node, Scene};
 use crate::timeline::Timeline;
 
-/// Images and gradients are large if together they cover this share of the canvas.
-const LARGE_SHARE: f64 = 0.125;
+/// Layers are large if together they cover this share of the canvas.
+pub(super) const LARGE_SHARE: f64 = 0.125;
 /// A colour is dark if all its 8-bit channels are below this.
 const DARK_LEVEL: u32 = 80;
 /// The width of an average character, in em.
@@ -22,10 +24,14 @@ const CHARACTER_WIDTH: f64 = 0.5;
 
 /// Takes the scenes of a segment in order.
 #[derive(Default)]
-pub(super) struct Classifier {
+pub(super) struct Classifier<'a> {
+    elements: &'a [Element],
+    /// The sources that are SVGs. Their flat areas and sharp edges are graphics, at any size.
+    vectors: BTreeSet<Digest>,
     /// The estimated size of each text on one line, by the name that scenes use. Its box may be much larger.
     text_sizes: BTreeMap<Digest, (f64, f64)>,
     has_video_or_noise: bool,
+    color_shift: ColorShift,
     /// A large one, which at a constant QP bands behind whatever moves over it.
     has_dark_gradient: bool,
     /// Large images or gradients differ between two frames.
@@ -59,28 +65,37 @@ struct Placement {
     share: f64,
     /// Equal in two frames if neither the layer nor the scenes around it have changed.
     state: Vec<u8>,
+    paint: Paint,
 }
 
-impl Classifier {
-    pub(super) fn new(timeline: &Timeline) -> Self {
+impl<'a> Classifier<'a> {
+    pub(super) fn new(timeline: &'a Timeline) -> Self {
         let sizes = styled_texts(timeline).map(|(style, lines)| {
             let characters = style.text.as_deref().unwrap_or_default().chars().count();
             let width = characters as f64 * CHARACTER_WIDTH * style.font_size;
             (lines.digest, (width, style.font_size))
         });
+        let vectors = timeline
+            .sources
+            .iter()
+            .filter(|source| source.info.is_vector());
         Self {
+            elements: &timeline.composition.elements,
+            vectors: vectors.map(|source| source.digest).collect(),
             text_sizes: sizes.collect(),
             ..Self::default()
         }
     }
 
-    pub(super) fn add(&mut self, scene: &Scene) {
+    pub(super) fn add(&mut self, frame: &Evaluated) {
         let canvas = Placement {
             share: 1.0,
             state: Vec::new(),
+            paint: Paint::default(),
         };
         let mut textures = Vec::new();
-        self.visit(scene, &canvas, &mut textures);
+        self.visit(frame, &canvas, &mut textures);
+        self.color_shift.end_frame();
         if let Some(previous) = self.previous.take() {
             self.compare(&textures, &previous);
         }
@@ -99,8 +114,12 @@ impl Classifier {
             None
         } else if self.has_large_change {
             (self.photo_frames * 4 >= self.compared_frames * 3).then_some(SegmentClass::Photos)
+        } else if self.has_dark_gradient {
+            None
+        } else if self.color_shift.is_found() {
+            Some(SegmentClass::ColorShift)
         } else {
-            (!self.has_dark_gradient).then_some(SegmentClass::Graphics)
+            Some(SegmentClass::Graphics)
         }
     }
 
@@ -143,9 +162,13 @@ impl Classifier {
         self.photo_frames += u64::from(moving_images >= required);
     }
 
-    fn visit(&mut self, scene: &Scene, parent: &Placement, textures: &mut Vec<Texture>) {
+    fn visit(&mut self, frame: &Evaluated, parent: &Placement, textures: &mut Vec<Texture>) {
+        let scene = &frame.scene;
+        self.color_shift
+            .add_fill(scene.background, &parent.paint, parent.share);
+        let mut indices = frame.elements.iter();
         for node in &scene.nodes {
-            let mut progress = None;
+            let mut transition = None;
             if let Node::Change(change) = node
                 && let Some(mask) = &change.to
                 && change.mask_mode().is_some()
@@ -160,68 +183,96 @@ impl Classifier {
                     placement,
                 });
             } else if let Node::Change(change) = node {
-                progress = Some(change.progress);
+                transition = Some(change);
                 self.has_video_or_noise |=
                     matches!(change.transition.mixing, Some(Mixing::Filter(_)));
             }
             for layer in node.layers() {
-                self.has_video_or_noise |= is_video_or_noise(layer);
-                let fill = layer.graphic.as_ref().map(|graphic| &graphic.fill);
+                let element = indices
+                    .next()
+                    .and_then(|index| self.elements.get((*index)?));
+                self.has_video_or_noise |= is_video_or_noise(layer, element);
                 if let Some(nested) = &layer.nested {
-                    self.visit(
-                        &nested.scene,
-                        &parent.place(layer, scene, progress),
-                        textures,
-                    );
-                } else if let Some(Fill::Gradient(gradient)) = fill {
-                    let placement = parent.place(layer, scene, progress);
-                    let mut stops = gradient.stops.iter();
-                    self.has_dark_gradient |= placement.share >= LARGE_SHARE
-                        && stops.any(|stop| is_dark(stop.color, scene.background));
-                    textures.push(Texture {
-                        kind: Kind::Gradient,
-                        placement,
-                    });
-                } else if matches!(layer.content, Content::Still { .. }) {
-                    textures.push(Texture {
-                        kind: Kind::Image,
-                        placement: parent.place(layer, scene, progress),
-                    });
-                } else if let Content::Text { text } = layer.content
-                    && let Some(size) = self.text_sizes.get(&text)
-                {
-                    // Only its movement counts.
-                    let moved = Layer {
-                        transform: layer.transform,
-                        ..Layer::plain(layer.content, *size)
-                    };
-                    textures.push(Texture {
-                        kind: Kind::Text,
-                        placement: parent.place(&moved, scene, progress),
-                    });
+                    self.visit(nested, &parent.place(layer, scene, transition), textures);
+                } else {
+                    textures.extend(self.visit_leaf(layer, scene, parent, transition));
                 }
             }
+        }
+    }
+
+    /// Takes a layer without a nested scene. `None`: it is flat.
+    fn visit_leaf(
+        &mut self,
+        layer: &Layer,
+        scene: &Scene,
+        parent: &Placement,
+        transition: Option<&Change>,
+    ) -> Option<Texture> {
+        let texture = |kind, layer| Texture {
+            kind,
+            placement: parent.place(layer, scene, transition),
+        };
+        let paint = || parent.paint.within(layer, transition);
+        let share = parent.share_of(layer, scene);
+        let fill = layer.graphic.as_ref().map(|graphic| &graphic.fill);
+        match (fill, layer.content) {
+            (Some(Fill::Solid(color)), _) => {
+                self.color_shift.add_fill(*color, &paint(), share);
+                None
+            }
+            (Some(Fill::Gradient(gradient)), _) => {
+                let mut stops = gradient.stops.iter();
+                self.has_dark_gradient |=
+                    share >= LARGE_SHARE && stops.any(|stop| is_dark(stop.color, scene.background));
+                Some(texture(Kind::Gradient, layer))
+            }
+            (None, Content::Still { source }) if self.vectors.contains(&source) => {
+                self.color_shift.add(paint().with(&source), share);
+                None
+            }
+            (None, Content::Still { .. }) => Some(texture(Kind::Image, layer)),
+            (None, Content::Text { text }) => {
+                // Only its movement and the keyframes of its colours count.
+                let moved = Layer {
+                    transform: layer.transform,
+                    ..Layer::plain(layer.content, *self.text_sizes.get(&text)?)
+                };
+                if let Some(overrides) = &layer.text_overrides {
+                    let colors = (overrides.text_color, overrides.background_color);
+                    let share = parent.share_of(&moved, scene);
+                    self.color_shift.add(Paint::default().with(&colors), share);
+                }
+                Some(texture(Kind::Text, &moved))
+            }
+            (None, _) => None,
         }
     }
 }
 
 impl Placement {
-    /// The placement of a layer of `scene`, which has this one. `progress` is that of the layer's transition.
-    fn place(&self, layer: &Layer, scene: &Scene, progress: Option<f64>) -> Self {
-        let width = layer.area.width.min(layer.size.0);
-        let height = layer.area.height.min(layer.size.1);
-        let pixels = width * height * layer.transform.determinant().abs();
-        let share = pixels / (f64::from(scene.width) * f64::from(scene.height));
+    /// The placement of a layer of `scene`, which has this one.
+    fn place(&self, layer: &Layer, scene: &Scene, transition: Option<&Change>) -> Self {
         let mut own = layer.clone();
         if own.nested.is_some() {
             // A scene's digest changes with any layer in it.
             own.content = Content::Shape;
         }
+        let progress = transition.map(|transition| transition.progress);
         let state = encoded(&(own, progress)).unwrap_or_default();
         Self {
-            share: self.share * share.min(1.0),
+            share: self.share_of(layer, scene),
             state: [self.state.as_slice(), &state].concat(),
+            paint: self.paint.within(layer, transition),
         }
+    }
+
+    fn share_of(&self, layer: &Layer, scene: &Scene) -> f64 {
+        let width = layer.area.width.min(layer.size.0);
+        let height = layer.area.height.min(layer.size.1);
+        let pixels = width * height * layer.transform.determinant().abs();
+        let share = pixels / (f64::from(scene.width) * f64::from(scene.height));
+        self.share * share.min(1.0)
     }
 }
 
@@ -234,11 +285,13 @@ fn is_dark(color: Rgba, background: Rgba) -> bool {
         && blend(color.b, background.b) < DARK_LEVEL
 }
 
-/// Every filter graph counts as noise, since a scene does not tell which ones add any.
-fn is_video_or_noise(layer: &Layer) -> bool {
+/// Every filter graph but a motion blur counts as noise, since a scene does not tell which ones add any.
+fn is_video_or_noise(layer: &Layer, element: Option<&Element>) -> bool {
     let is_noisy = |pass: &Pass| match pass {
         Pass::Grade(steps) => steps.iter().any(|step| matches!(step, Step::Noise(..))),
-        Pass::Filter { .. } => true,
+        Pass::Filter { .. } => {
+            element.is_none_or(|element| streak_passes(element, layer).is_none())
+        }
         _ => false,
     };
     let is_scattered = layer.distortion.as_ref().is_some_and(|distortion| {

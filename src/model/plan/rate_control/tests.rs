@@ -1,11 +1,13 @@
 use serde_json::{Value, json};
 
-use super::SegmentClass::{Graphics, Photos};
+use super::SegmentClass::{ColorShift, Graphics, Photos};
 use super::*;
 use crate::plan::Reuse;
+use crate::timeline::MediaInfo;
 use crate::timeline::testing::{frames, picture, timeline, video};
 
 const IMAGE: &str = "https://example.com/image";
+const SVG: &str = "https://example.com/svg";
 const VIDEO: &str = "https://example.com/video";
 
 fn with(mut object: Value, fields: &Value) -> Value {
@@ -17,13 +19,14 @@ fn with(mut object: Value, fields: &Value) -> Value {
 
 /// Analyses 30 frames of a composition with at most one source.
 fn analyze(fields: &Value) -> SegmentAnalysis {
-    let body = with(
-        json!({"duration": 1, "encoding": {"rate_control": "auto"}}),
-        fields,
-    );
+    let body = with(json!({"duration": 1}), fields);
     let text = body.to_string();
     let mut sources = Vec::new();
     sources.extend(text.contains(IMAGE).then(|| picture(1280, 720)));
+    sources.extend(text.contains(SVG).then(|| MediaInfo {
+        container: "svg".into(),
+        ..picture(1280, 720)
+    }));
     sources.extend(
         text.contains(VIDEO)
             .then(|| video(16, 9, frames(0, 30, 60))),
@@ -84,6 +87,10 @@ fn the_layers_decide_the_class() {
         ),
         (json!([zooming("60%")]), Some(Photos)),
         (
+            json!([with(zooming("60%"), &json!({"source_url": SVG}))]),
+            Some(Graphics),
+        ),
+        (
             json!([with(zooming("100%"), &json!({"mask": "m"})), {"type": "text", "id": "m", "text": "a", "duration": 1}]),
             Some(Photos),
         ),
@@ -109,6 +116,76 @@ fn the_layers_decide_the_class() {
         let class = analyze(&json!({"elements": elements})).class;
         assert_eq!(class, expected, "{elements}");
     }
+}
+
+#[test]
+fn a_large_area_that_changes_its_colour_gradually_is_a_colour_shift() {
+    let track = |name: &str, from: Value, to: Value| json!({"keyframes": {name: [{"time": 0.2, "value": from}, {"time": 0.5, "value": to}]}});
+    let colors = |name| track(name, json!("red"), json!("blue"));
+    let fade = track("opacity", json!(100), json!(20));
+    let shape = json!({"type": "shape", "shape": "rectangle", "duration": 1, "fill": "red"});
+    let small = with(shape.clone(), &json!({"width": "30%", "height": "30%"}));
+    let outline = with(shape.clone(), &json!({"fill": "none", "stroke": "red"}));
+    let scene = json!({"type": "scene", "duration": 1, "background_color": "red", "elements": [moving_shape(30)]});
+    let svg = json!({"type": "image", "source_url": SVG, "duration": 1});
+    let text = json!({"type": "text", "text": "A large headline", "duration": 1, "font_size": 200});
+    for (element, fields, expected) in [
+        (&shape, colors("fill"), ColorShift),
+        (&shape, colors("color_overlay"), ColorShift),
+        (&shape, track("hue_rotate", json!(0), json!(90)), ColorShift),
+        (&shape, fade.clone(), ColorShift),
+        (&shape, track("x", json!(0), json!(900)), Graphics),
+        (&small, colors("fill"), Graphics),
+        (&outline, fade.clone(), Graphics),
+        (&scene, colors("background_color"), ColorShift),
+        (&scene, fade.clone(), ColorShift),
+        (&svg, colors("color_overlay"), ColorShift),
+        (&text, colors("text_color"), ColorShift),
+    ] {
+        let element = with(element.clone(), &fields);
+        let class = analyze(&json!({"elements": [element]})).class;
+        assert_eq!(class, Some(expected), "{element}");
+    }
+}
+
+#[test]
+fn only_a_dissolve_between_backgrounds_is_a_colour_shift() {
+    let scenes = ["red", "green", "blue", "white"].map(|color| {
+        json!({"type": "scene", "duration": 0.25, "background_color": color, "elements": [moving_shape(30)]})
+    });
+    for (transition, expected) in [
+        ("cross_dissolve", ColorShift),
+        ("dip_to_black", ColorShift),
+        ("wipe_left", Graphics),
+        ("push_left", Graphics),
+        ("cut", Graphics),
+    ] {
+        let body =
+            json!({"elements": scenes, "transitions": [{"type": transition, "duration": 0.2}]});
+        assert_eq!(analyze(&body).class, Some(expected), "{transition}");
+    }
+}
+
+#[test]
+fn motion_blur_is_no_noise_and_hides_none() {
+    let slide = json!({"duration": 1, "keyframes": {"x": [{"time": 0, "value": 0}, {"time": 1, "value": 900}]}});
+    let shape = json!({"type": "shape", "shape": "ellipse"});
+    let effect = json!({"effects": [{"type": "glitch"}]});
+    let scene = json!({"type": "scene", "elements": [moving_shape(30)]});
+    for (element, expected) in [
+        (shape.clone(), Some(Graphics)),
+        (scene.clone(), Some(Graphics)),
+        (json!({"type": "image", "source_url": IMAGE}), Some(Photos)),
+        (json!({"type": "video", "source_url": VIDEO}), None),
+        (with(scene, &effect), None),
+    ] {
+        let body = json!({"motion_blur": true, "elements": [with(element, &slide)]});
+        assert_eq!(analyze(&body).class, expected, "{body}");
+    }
+    // Neighbours with one movement share a streak.
+    let shape = with(shape, &slide);
+    let body = json!({"motion_blur": true, "elements": [shape, shape]});
+    assert_eq!(analyze(&body).class, Some(Graphics));
 }
 
 #[test]
@@ -165,7 +242,7 @@ fn only_graphics_get_skip_frames_from_a_third_of_repeats() {
 #[test]
 fn other_encoder_settings_turn_auto_off() {
     for fields in [
-        json!({"rate_control": null}),
+        json!({"rate_control": "crf"}),
         json!({"quality": "high"}),
         json!({"speed": "fast"}),
         json!({"crf": 20}),
@@ -196,7 +273,7 @@ fn vp9_and_prores_skip_even_a_few_final_repeats() {
 
 #[test]
 fn auto_applies_to_drafts() {
-    let body = json!({"encoding": {"rate_control": "auto", "quality": "draft"}, "elements": [moving_shape(30)]});
+    let body = json!({"encoding": {"quality": "draft"}, "elements": [moving_shape(30)]});
     assert_eq!(analyze(&body).class, Some(Graphics));
 }
 
