@@ -42,12 +42,13 @@ pub struct SegmentAnalysis {
 
 impl Plan {
     /// Whether `rate_control: auto` applies. Its QPs are tuned for the default encoder settings and for drafts.
+    /// Segments between copied GOPs must match those instead.
     pub fn has_auto_rate_control(&self) -> bool {
         let encoding = &self.timeline.composition.encoding;
         encoding.rate_control == RateControl::Auto
             && encoding.quality != Quality::High
             && encoding.speed == Speed::Veryfast
-            && !encoding.smart_copy
+            && self.reuse.avc_config.is_none()
             && self.is_h264()
             && self.allows_skip_frames()
     }

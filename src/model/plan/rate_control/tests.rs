@@ -19,6 +19,10 @@ fn with(mut object: Value, fields: &Value) -> Value {
 
 /// Analyses 30 frames of a composition with at most one source.
 fn analyze(fields: &Value) -> SegmentAnalysis {
+    analyze_with(fields, Reuse::default())
+}
+
+fn analyze_with(fields: &Value, reuse: Reuse) -> SegmentAnalysis {
     let body = with(json!({"duration": 1}), fields);
     let text = body.to_string();
     let mut sources = Vec::new();
@@ -38,7 +42,7 @@ fn analyze(fields: &Value) -> SegmentAnalysis {
         segments: Vec::new(),
         encoder_threads: 0,
         parallel_audio: false,
-        reuse: Reuse::default(),
+        reuse,
     };
     plan.analyze(FrameRange::new(0, 30).unwrap())
 }
@@ -248,13 +252,23 @@ fn other_encoder_settings_turn_auto_off() {
         json!({"crf": 20}),
         json!({"video_bitrate": 900}),
         json!({"keyframe_interval": 60}),
-        json!({"smart_copy": true}),
         json!({"video_codec": "h265"}),
     ] {
         let encoding = with(json!({"rate_control": "auto"}), &fields);
         let body = json!({"encoding": encoding, "elements": [moving_shape(15)]});
         assert_eq!(analyze(&body), SegmentAnalysis::default(), "{fields}");
     }
+}
+
+#[test]
+fn smart_copy_turns_auto_off_only_if_it_copies_video() {
+    let body = json!({"encoding": {"smart_copy": true}, "elements": [moving_shape(15)]});
+    assert_eq!(analyze(&body).class, Some(Graphics));
+    let copying = Reuse {
+        avc_config: Some(vec![1]),
+        ..Reuse::default()
+    };
+    assert_eq!(analyze_with(&body, copying), SegmentAnalysis::default());
 }
 
 #[test]
