@@ -61,7 +61,7 @@ class Frames:
             raise RuntimeError(f"{encoded} has {len(sizes)} frames, but its reference has {self.count}")
         graph = "[0:v]settb=1/30,setpts=N[a];[1:v]settb=1/30,setpts=N[b];[a][b]ssim=stats_file=-"
         inputs = ["-threads", "1", "-i", str(encoded), "-i", str(self.file)]
-        output = ["-filter_complex_threads", "1", "-lavfi", graph, "-an", "-f", "null", "-"]
+        output = ["-filter_complex_threads", "1", "-lavfi", graph, "-enc_time_base", "1:30", "-an", "-f", "null", "-"]
         stats = subprocess.check_output([*FFMPEG, *inputs, *output], text=True)
         frames = [min(float(db), MAX_DB) for db in re.findall(r"All:\S+ \((\S+)\)", stats)]
         mean_error = fmean(10 ** (-db / 10) for db in frames)

@@ -128,7 +128,7 @@ def narration(ours: Runner, peer: Runner) -> Job:
     graph += "".join(f"[v{n}][a{n}]" for n in range(len(scenes))) + f"concat={len(scenes)}:1:1"
     return Job(
         "Narrate four zooming photos",
-        lambda: ours.render({"encoding": {"rate_control": "auto"}, "elements": scenes}),
+        lambda: ours.render({"elements": scenes}),
         lambda: peer.piper() + peer.ffmpeg(f"{inputs} -filter_complex {graph} {X264}"),
     )
 

@@ -24,7 +24,9 @@ class Row:
 
 
 def canvas(*elements: Json, **fields: Any) -> Json:
-    return {"width": 1920, "height": 1080, "frame_rate": 30, "duration": 5, "elements": list(elements), **fields}
+    """Unless `fields` has an `encoding`, its rate control is that of the peers and of earlier builds."""
+    defaults = {"width": 1920, "height": 1080, "frame_rate": 30, "duration": 5, "encoding": {"rate_control": "crf"}}
+    return {**defaults, "elements": list(elements), **fields}
 
 
 def video(source: str = "1080.mp4", **fields: Any) -> Json:

@@ -23,16 +23,22 @@ from server import Run, Server, median_run, serve
 EXAMPLES = sources.ROOT / "docs/examples"
 HARD_CASES = Path(__file__).with_name("quality")
 TEMPLATES = sorted(rows.stem for rows in EXAMPLES.glob("*.csv"))
+# Hard cases that run at each of these frame rates, in rows such as `map-zoom@60`.
+RATED_CASES = ["colour-shift", "map-zoom", "motion-blur", "photo-grid"]
+RATES = [12, 30, 60]
+RATED_ROWS = [f"{case}@{rate}" for case in RATED_CASES for rate in RATES]
 PARTS = {
     "floor": TEMPLATES,
-    "quality": sorted(file.stem for file in HARD_CASES.glob("*.json")),
+    "quality": sorted(file.stem for file in HARD_CASES.glob("*.json") if file.stem not in RATED_CASES) + RATED_ROWS,
     "hyperframes": [f"{name}.html" for name in hyperframes.DESIGNS],
 }
 # Moving photos or footage, which need a lower constant QP than graphics.
-PHOTOS = {"product-ad", "property-listing", "year-in-review", "narrated-short", "podcast-clip", "news", "grainy-photo"}
+PHOTOS = {"product-ad", "property-listing", "year-in-review", "narrated-short", "podcast-clip", "news"}
+PHOTOS |= {"grainy-photo", *(f"photo-grid@{rate}" for rate in RATES)}
 MODELS = {"narrated-short": ["en_US-ljspeech-medium"], "podcast-clip": ["base", "faces"]}
 CPU_TARGETS = {"chat-story": 0.65, "quiz": 0.85, "product-ad": 1.0, "property-listing": 0.8}
 MAX_SIZE = 1.2
+MAX_RATED_SIZE = 1.3
 MAX_LOSS_DB = 1.5
 MAX_WORST_LOSS_DB = 2.0
 HEADER = (
@@ -71,7 +77,7 @@ class Result:
 
     def has_like_quality(self) -> bool:
         return (
-            self.size(self.ours) <= MAX_SIZE
+            self.size(self.ours) <= (MAX_RATED_SIZE if self.name in RATED_ROWS else MAX_SIZE)
             and self.gain(self.ours) >= -MAX_LOSS_DB
             and self.crf.quality.worst_ssim - self.ours.quality.worst_ssim <= MAX_WORST_LOSS_DB
         )
@@ -118,8 +124,9 @@ def load(server: Server, name: str, examples: Json | None = None) -> Json:
     Sources are relative to the media directory.
     """
     if name not in TEMPLATES:
-        case = (HARD_CASES / f"{name}.json").read_text()
-        return dict(json.loads(case.replace("../../../docs/examples/", "")))
+        stem, _, rate = name.partition("@")
+        case = (HARD_CASES / f"{stem}.json").read_text()
+        return {**json.loads(case.replace("../../../docs/examples/", "")), "frame_rate": int(rate or 30)}
     template = read(server, name)
     for variable, example in (examples or {}).items():
         template["variables"][variable]["example"] = example
@@ -133,7 +140,6 @@ def load(server: Server, name: str, examples: Json | None = None) -> Json:
 def reference(server: Server, composition: Json, media: Path) -> Path:
     """The render at CRF 1, cached by the digest of the request and its sources."""
     request = {**composition, "encoding": {**composition.get("encoding", {}), "crf": 1}}
-    request["encoding"].pop("rate_control", None)
     body = json.dumps(request, sort_keys=True)
     digest = hashlib.sha256(body.encode())
     for source in re.findall(r'_url": "([^"]+)', body):
