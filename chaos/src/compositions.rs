@@ -79,7 +79,7 @@ pub fn mixed_content(clip: &str, photo: &str, (width, height): (u32, u32)) -> Va
         json!({"type": "text", "text": "Title", "time": time, "duration": 1, "font_size": height / 4,
             "keyframes": {"x": [{"time": 0, "value": width / 4}, {"time": moving, "value": width / 2}]}})
     };
-    json!({"width": width, "height": height, "background_color": "teal", "encoding": {"rate_control": "auto"}, "elements": [
+    json!({"width": width, "height": height, "background_color": "teal", "elements": [
         {"type": "video", "source_url": clip, "duration": 1},
         {"type": "image", "source_url": photo, "time": 1, "duration": 1, "motion": [{"type": "ken_burns_in"}]},
         title(2, 0.5),

@@ -48,7 +48,7 @@ async fn footage_photos_graphics_and_skip_frames_decode_as_one_stream() -> Resul
         "graphics: {types}"
     );
 
-    composition["encoding"]["quality"] = "draft".into();
+    composition["encoding"] = json!({"quality": "draft"});
     let draft = bench.rendered(&api, &composition).await?;
     assert_eq!(frame_types(&draft.file)?[30..], types[30..]);
     assert_eq!(frames(&draft.file).await?.len(), 120);
@@ -58,7 +58,7 @@ async fn footage_photos_graphics_and_skip_frames_decode_as_one_stream() -> Resul
     assert!(decoded[76..90].iter().all(|frame| *frame == decoded[75]));
     composition["encoding"] = json!({"crf": 1});
     let exact = frames(&bench.rendered(&api, &composition).await?.file).await?;
-    composition["encoding"] = json!({});
+    composition["encoding"] = json!({"rate_control": "crf"});
     let crf = frames(&bench.rendered(&api, &composition).await?.file).await?;
     assert!(decoded[..30] == crf[..30], "footage");
     for (index, exact) in exact.iter().enumerate() {

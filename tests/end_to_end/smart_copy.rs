@@ -357,7 +357,7 @@ async fn repeated_frames_are_skipped_and_equal_segments_are_encoded_once() -> Re
     let mut painted = 0;
     for encoding in [
         json!({}),
-        json!({"rate_control": "auto"}),
+        json!({"rate_control": "crf"}),
         json!({"speed": "ultrafast"}),
         json!({"speed": "slow", "quality": "high"}),
         json!({"smart_copy": true}),

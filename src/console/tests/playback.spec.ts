@@ -86,7 +86,7 @@ test("footage, a photo, skip frames and graphics under rate_control auto", async
     { type: "video", source_url: `${cwd}/a.mp4`, duration: 1 },
     { type: "image", source_url: `${cwd}/a.png`, time: 1, duration: 1, motion: [{ type: "ken_burns_in" }] },
   ];
-  const input = JSON.stringify({ width: 320, height: 180, encoding: { rate_control: "auto" }, elements });
+  const input = JSON.stringify({ width: 320, height: 180, elements });
   const env = { ...process.env, FRAMELANE__RENDER__SEGMENT_FRAMES: "30" };
   execFileSync(BINARY, ["render", "-", "-o", `${cwd}/b.mp4`], { input, env, stdio: "pipe" });
   const probe = "-v error -show_entries frame=pict_type -of default=nw=1:nk=1 b.mp4";

@@ -178,7 +178,7 @@ impl Pair {
         let mut auto = mixed_content(&origin.url("clip.mp4"), &origin.url("logo.png"), (64, 36));
         auto["frame_rate"] = 10.into();
         let mut crf = auto.clone();
-        crf["encoding"]["rate_control"] = "crf".into();
+        crf["encoding"] = json!({"rate_control": "crf"});
         self.compare(&crf, "crf").await?;
         assert_eq!(self.compare(&auto, "auto").await?.1, 0);
         auto["elements"][0] = json!({"type": "text", "counter": {"to_value": 99}, "duration": 1});

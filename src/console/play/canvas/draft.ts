@@ -23,7 +23,7 @@ function draftOf(composition: Composition, longerSide: number): Composition {
 
     window: null,
     render_scale: Math.max(0.1, Math.min(1, MAX_SIDE / longerSide)),
-    encoding: { quality: "draft", rate_control: "auto", loudness },
+    encoding: { quality: "draft", loudness },
   };
 }
 
