@@ -1,6 +1,7 @@
 //! The tests of rendering and of workers. They are one program, so that they share compiled GPU pipelines.
 
 mod captions;
+mod designs;
 #[path = "ffmpeg_cache/tests.rs"]
 mod ffmpeg_cache;
 mod formulas;

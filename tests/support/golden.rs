@@ -244,7 +244,7 @@ pub fn staged_frames(composition: &Value, only: Option<u64>) -> Option<Vec<(Scen
 }
 
 /// The picture of each layer. The reference draws nested scenes.
-fn pictures_of(
+pub fn pictures_of(
     shown: &Evaluated,
     timeline: &Timeline,
     files: &[PathBuf],
