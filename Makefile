@@ -74,7 +74,7 @@ clean-demo: ## remove demo.mp4
 REQUIRE := FRAMELANE_REQUIRE_GPU=1 FRAMELANE_REQUIRE_YTDLP=1
 TEST := $(REQUIRE) cargo test --workspace --locked --no-fail-fast
 # Every test that may draw a golden, apart from the catalogue's.
-GOLDENS = $(TEST) --test main -- --skip random:: --skip shortcuts:: --skip measuring:: --skip worker:: --skip ffmpeg_cache::
+GOLDENS = $(TEST) --test main -- --skip random:: --skip shortcuts:: --skip designs:: --skip measuring:: --skip worker:: --skip ffmpeg_cache::
 # For the unit tests of single crates. Cargo unifies features over the selected packages. These two enable those of the
 # whole workspace, and have no library, so `--lib` builds nothing for them.
 export WORKSPACE_FEATURES := --package=fleet --package=framelane-speech --features=actors/testkit,tokio/test-util
@@ -128,7 +128,7 @@ long-tests: $(CONSOLE_TOOLS)
 	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
-	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: redaction:: media::splicing:: media::downloaded:: end_to_end::verdicts::
+	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: designs:: redaction:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=100 $(TEST) --test end_to_end -- recordings::jitter
 	FRAMELANE_CASES=300 FRAMELANE_FUZZ_SECONDS=600 $(TEST) --test template_memory
 	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::
@@ -222,7 +222,7 @@ pictures: setup-test speech ## regenerate the contact sheets, strips and illustr
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, elements, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, designs, elements, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, untuned, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
 	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY))$(FORMER),--bin s3)
 ifeq ($(ONLY),play)

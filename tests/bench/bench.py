@@ -6,6 +6,7 @@ from pathlib import Path
 import batch
 import cache
 import denoise
+import designs
 import elements
 import everyday
 import exports
@@ -84,6 +85,12 @@ def main() -> None:
         raise SystemExit(0 if phones.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
     if only[:1] == ["repeats"]:
         raise SystemExit(0 if repeats.measure(binary, arguments.former, media, only[1:], arguments.pairs) else 1)
+    builds = [binary, arguments.former.absolute()] if arguments.former else [binary]
+    if only[:1] == ["designs"]:
+        raise SystemExit(0 if designs.measure(builds, media, only[1:], arguments.pairs) else 1)
+    if only[:1] == ["untuned"]:
+        designs.measure_untuned(builds, media, only[1:])
+        return
     if only == ["host"]:
         host.measure(binary, arguments.former, media, arguments.pairs)
         return
@@ -115,8 +122,8 @@ def main() -> None:
         raise SystemExit(0 if all(within_bounds) else 1)
     known = {row.name: row for row in ROWS + EXTRA_ROWS}
     if not arguments.fields and (unknown := set(only) - set(known)):
-        modes = ["cache", "everyday", "exports", "host", "jobs", "late", "phones", "repeats", "templates"]
-        others = ", ".join([*modes, *groups])
+        modes = ["cache", "designs", "everyday", "exports", "host", "jobs", "late", "phones", "repeats", "templates"]
+        others = ", ".join([*modes, "untuned", *groups])
         parser.error(f"unknown rows: {sorted(unknown)}; known: {', '.join(known)}; or: {others}")
     sources.derive(arguments.media)
     if arguments.fields:

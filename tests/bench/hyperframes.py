@@ -1,4 +1,4 @@
-"""HyperFrames, which renders in a browser, on pages with the same design as two templates."""
+"""HyperFrames, which renders in a browser, on pages with the same design as three templates."""
 
 import json
 import os

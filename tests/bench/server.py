@@ -78,8 +78,11 @@ class Server:
     url: str
     origin: str
 
-    def request(self, path: str, body: bytes | None = None, content_type: str = "application/json") -> bytes:
-        request = urllib.request.Request(urljoin(self.url, path), body, {"content-type": content_type})
+    def request(
+        self, path: str, body: bytes | None = None, content_type: str = "application/json", accept: str = "*/*"
+    ) -> bytes:
+        headers = {"content-type": content_type, "accept": accept}
+        request = urllib.request.Request(urljoin(self.url, path), body, headers)
         try:
             with urllib.request.urlopen(request, timeout=120) as response:
                 return bytes(response.read())
@@ -104,9 +107,10 @@ class Server:
         sums = dict(re.findall(r'segment_cpu_seconds_sum\{stage="(\w+)"\} (\S+)', self.request("/metrics").decode()))
         return {stage: float(sums.get(stage, 0)) for stage in STAGES}
 
-    def post(self, route: str, composition: Json) -> bytes:
+    def post(self, route: str, composition: Json, accept: str = "*/*") -> bytes:
         """Its sources are relative to the origin."""
-        return self.request(route, json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/').encode())
+        body = json.dumps(composition).replace('_url": "', f'_url": "{self.origin}/')
+        return self.request(route, body.encode(), accept=accept)
 
     def submit(self, composition: Json, route: str = "/v1/renders") -> str:
         return str(json.loads(self.post(route, composition))["id"])
