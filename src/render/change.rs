@@ -101,6 +101,7 @@ pub(super) fn compile(
         source: Source::Change(Box::new(changing)),
         stages: Vec::new(),
         placement: at(bounds)?,
+        spans: None,
         bounds,
         opacity,
         blend: change.blend.mode,

@@ -9,7 +9,7 @@ use super::change::{self, Changing};
 use super::geometry::Placement;
 use super::offscreen::{self, Offscreen};
 use super::pixels::premultiplied;
-use super::{Picture, PixelRect};
+use super::{Picture, PixelRect, Shape, Spans};
 use framelane_model::scene::{Layer, Node, Rect, Scene};
 
 /// Draws that make one region of the canvas.
@@ -32,6 +32,8 @@ pub struct Draw {
     pub stages: Vec<Offscreen>,
     /// Where it lies.
     pub placement: Placement,
+    /// How a shape is filled on the canvas. If present, it takes the place of `stages` and `placement`.
+    pub spans: Option<Spans>,
     /// The canvas pixels that it can touch.
     pub bounds: PixelRect,
     /// 0–1.
@@ -110,10 +112,14 @@ pub(super) fn draw(
         };
         bounds = change::covering(&read, change::canvas(scene))?;
     }
+    let is_copy = placement.exact && stages.is_empty();
+    // Copying the cached raster of a gradient is faster than shading it again.
+    let is_cached = is_copy && picture.shape.as_deref().is_some_and(Shape::has_gradient);
     bounds.meets(region).then(|| Draw {
         source: Source::Picture(index),
         stages,
         placement,
+        spans: Spans::of(layer, picture).filter(|_| !is_cached),
         bounds,
         opacity: layer.opacity.min(1.0),
         blend: layer.blend.mode,

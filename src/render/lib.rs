@@ -26,6 +26,7 @@ pub mod path;
 mod pixels;
 pub mod planar;
 pub mod reference;
+mod scanlines;
 mod shape;
 mod shown_size;
 pub mod software;
@@ -42,6 +43,7 @@ pub use backend::Backend;
 pub use graph::Graph;
 pub use nested::NestedScene;
 pub use pixels::{i420_frame, rgba_frame};
+pub use shape::{Shape, Spans};
 pub use shown_size::shown_size;
 pub use stage::Stage;
 pub use stage::StillCache;
@@ -73,6 +75,8 @@ pub struct Picture {
     pub table: Option<Arc<Table>>,
     /// The scene that it shows, if that is not drawn yet. `frame` then has no planes.
     pub nested: Option<Arc<NestedScene>>,
+    /// The shape that it shows. `frame` then has no planes: [`Picture::pixels`] draws them.
+    pub shape: Option<Arc<Shape>>,
     /// Replaces the layer's `part` if `frame` is a window of the source. It may extend beyond the frame.
     pub crop: Option<Rect>,
 }
@@ -121,8 +125,20 @@ impl Picture {
             earlier: Vec::new(),
             table: None,
             nested: None,
+            shape: None,
             crop: None,
         }
+    }
+
+    /// Its frame, with the raster of a shape.
+    #[must_use]
+    pub fn pixels(&self) -> &Frame {
+        self.shape.as_deref().map_or(&self.frame, Shape::raster)
+    }
+
+    /// Whether its planes hold what its size promises.
+    fn is_whole(&self) -> bool {
+        self.shape.is_some() || pixels::is_whole(&self.frame)
     }
 
     /// Its id, and those of its earlier pictures.

@@ -1,8 +1,15 @@
 //! Overlays: a layer is converted once to the frames' format with alpha, then blended into each frame's planes.
 //! Samples under alpha 0 stay byte-identical.
 
+mod canvas;
 mod nv12;
 mod seams;
+mod sparse;
+mod stencil;
+#[cfg(test)]
+mod twins;
+
+use std::sync::Arc;
 
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
 use framelane_model::timeline::YuvColor;
@@ -12,9 +19,105 @@ use shaders::programs::planes::cpu::{
     RGB_TO_BT709, blend, multiply, store, store_component, subsample,
 };
 
-use self::seams::Seams;
+pub(crate) use self::canvas::Canvas;
+pub(crate) use self::sparse::SparseOverlay;
+pub(crate) use self::stencil::Paint;
 use super::PixelRect;
 use super::pixels::{index, row};
+
+/// A layer in Y, U and V.
+#[derive(Debug, Clone)]
+pub(crate) enum Overlay {
+    Dense(PreparedOverlay),
+    Sparse(Arc<SparseOverlay>),
+}
+
+impl From<PreparedOverlay> for Overlay {
+    fn from(overlay: PreparedOverlay) -> Self {
+        Self::Dense(overlay)
+    }
+}
+
+impl From<SparseOverlay> for Overlay {
+    fn from(overlay: SparseOverlay) -> Self {
+        Self::Sparse(Arc::new(overlay))
+    }
+}
+
+/// The premultiplied chroma of 2×2 pixels, with their alpha.
+#[derive(Clone, Copy, Default)]
+struct Quad {
+    alpha: [u8; 4],
+    chroma_alpha: u8,
+    chroma: [u8; 2],
+}
+
+impl Overlay {
+    /// The same samples, as whole planes.
+    pub(crate) fn dense(self) -> PreparedOverlay {
+        match self {
+            Self::Dense(overlay) => overlay,
+            Self::Sparse(overlay) => overlay.dense(),
+        }
+    }
+
+    /// Its size in memory.
+    pub(crate) fn bytes(&self) -> usize {
+        match self {
+            Self::Dense(overlay) => overlay.bytes(),
+            Self::Sparse(overlay) => overlay.bytes(),
+        }
+    }
+
+    /// The bytes that blending it reads or fills.
+    pub(crate) fn blended_bytes(&self) -> usize {
+        match self {
+            Self::Dense(overlay) => overlay.bytes(),
+            Self::Sparse(overlay) => overlay.blended_bytes(),
+        }
+    }
+
+    fn at(&self) -> PixelRect {
+        match self {
+            Self::Dense(overlay) => overlay.at,
+            Self::Sparse(overlay) => overlay.at,
+        }
+    }
+
+    fn has_alpha(&self) -> bool {
+        match self {
+            Self::Dense(overlay) => !overlay.alpha.is_empty(),
+            Self::Sparse(overlay) => overlay.has_alpha,
+        }
+    }
+
+    /// The quad at an even offset in an I420 overlay that has alpha.
+    fn quad(&self, (left, top): (usize, usize)) -> Quad {
+        let overlay = match self {
+            Self::Dense(overlay) => overlay,
+            Self::Sparse(overlay) => return overlay.quad(left, top),
+        };
+        let chroma = |plane: &Plane| plane.data[top / 2 * plane.stride + left / 2];
+        let alpha = &overlay.alpha[0];
+        Quad {
+            alpha: std::array::from_fn(|n| alpha.data[(top + n / 2) * alpha.stride + left + n % 2]),
+            chroma_alpha: chroma(&overlay.alpha[1]),
+            chroma: [1, 2].map(|n| chroma(&overlay.color.planes[n])),
+        }
+    }
+}
+
+/// Y, U, V and alpha of premultiplied RGBA on the scale 0–255.
+fn yuva([r, g, b, a]: [f32; 4]) -> [f32; 4] {
+    let [y, u, v] = RGB_TO_BT709.map(|w| component(w, [r, g, b, a]));
+    [y, u, v, a]
+}
+
+/// One row of a colour matrix, applied to premultiplied RGBA on the scale 0–255.
+#[inline(always)]
+fn component(w: [f32; 4], [r, g, b, a]: [f32; 4]) -> f32 {
+    r * (w[0] / 255.0) + g * (w[1] / 255.0) + b * (w[2] / 255.0) + a * (w[3] / 255.0)
+}
 
 /// A premultiplied RGBA region made ready for blending into frames of one format.
 #[derive(Debug, Clone)]
@@ -250,134 +353,6 @@ fn in_plane(rect: PixelRect, format: PixelFormat, n: usize) -> PixelRect {
     }
 }
 
-/// A frame that overlays are blended into. It copies on write, so an opaque full-frame overlay costs nothing.
-pub(crate) struct Canvas {
-    pub(crate) rect: PixelRect,
-    format: PixelFormat,
-    content: Content,
-    seams: Seams,
-}
-
-enum Content {
-    Solid([u8; 3]),
-    Shared(Frame),
-    Owned(Vec<PlaneBuffer>),
-}
-
-impl Canvas {
-    /// An I420 canvas of a premultiplied colour over black.
-    pub(crate) fn new(rect: PixelRect, background: [u8; 4]) -> Self {
-        let [r, g, b, _] = background.map(|code| f32::from(code) / 255.0);
-        let yuv = RGB_TO_BT709.map(|w| to_code(r * w[0] + g * w[1] + b * w[2] + w[3]));
-        Self {
-            rect,
-            format: PixelFormat::I420(YuvColor::OUTPUT),
-            content: Content::Solid(yuv),
-            seams: Seams::default(),
-        }
-    }
-
-    /// A canvas that starts as `frame`. If that is NV12, it stays so, and takes I420 overlays.
-    pub(crate) fn of(frame: Frame) -> Self {
-        Self {
-            rect: PixelRect::sized(frame.width, frame.height),
-            format: frame.format,
-            content: Content::Shared(frame),
-            seams: Seams::default(),
-        }
-    }
-
-    /// The canvas whose content became `frame` when `overlays` were blended into it at full opacity.
-    pub(crate) fn resumed(frame: Frame, overlays: &[PreparedOverlay]) -> Self {
-        let mut canvas = Self::of(frame);
-        for overlay in overlays {
-            if canvas.is_replaced_by(overlay) {
-                canvas.seams = Seams::default();
-            } else {
-                canvas.seams.record(overlay, canvas.rect);
-            }
-        }
-        canvas
-    }
-
-    /// Whether `overlay` is opaque and covers the canvas.
-    pub(crate) fn is_replaced_by(&self, overlay: &PreparedOverlay) -> bool {
-        overlay.alpha.is_empty() && overlay.at == self.rect
-    }
-
-    pub(crate) fn blend(&mut self, overlay: &PreparedOverlay, opacity: f32) {
-        if opacity >= 1.0 && self.is_replaced_by(overlay) {
-            self.content = Content::Shared(overlay.color.clone());
-            self.seams = Seams::default();
-        } else {
-            let mut planes = self.take_planes();
-            overlay.blend_into(&mut planes, opacity);
-            if planes.len() > 1 {
-                self.seams
-                    .mend(overlay, opacity, self.rect, &mut planes[1..]);
-            }
-            self.content = Content::Owned(planes);
-        }
-    }
-
-    /// An independent canvas with the same content.
-    pub(crate) fn fork(&mut self) -> Self {
-        match self.content {
-            Content::Solid(yuv) => Self {
-                content: Content::Solid(yuv),
-                seams: Seams::default(),
-                ..*self
-            },
-            Content::Shared(_) | Content::Owned(_) => Self::of(self.finish()),
-        }
-    }
-
-    /// The content so far.
-    pub(crate) fn finish(&mut self) -> Frame {
-        if let Content::Shared(frame) = &self.content {
-            return frame.clone();
-        }
-        let planes = self
-            .take_planes()
-            .into_iter()
-            .map(PlaneBuffer::freeze)
-            .collect();
-        let frame = Frame {
-            width: self.rect.width,
-            height: self.rect.height,
-            format: self.format,
-            planes,
-        };
-        self.content = Content::Shared(frame.clone());
-        frame
-    }
-
-    fn take_planes(&mut self) -> Vec<PlaneBuffer> {
-        let allocate = |count: usize| -> Vec<PlaneBuffer> {
-            let sizes = (0..count).map(|n| in_plane(self.rect, self.format, n).size());
-            sizes
-                .map(|(stride, rows)| PlaneBuffer::new(stride, rows))
-                .collect()
-        };
-        match &mut self.content {
-            Content::Owned(planes) => std::mem::take(planes),
-            Content::Solid(yuv) => {
-                let mut planes = allocate(3);
-                for (plane, code) in planes.iter_mut().zip(yuv) {
-                    plane.fill(*code);
-                }
-                planes
-            }
-            Content::Shared(frame) if frame.is_nv12() => nv12::copy(frame),
-            Content::Shared(frame) => {
-                let mut planes = allocate(frame.planes.len());
-                PreparedOverlay::opaque(frame.clone()).blend_into(&mut planes, 1.0);
-                planes
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -414,7 +389,7 @@ mod tests {
 
     fn blend_over(base: Frame, overlay: &PreparedOverlay) -> Frame {
         let mut canvas = Canvas::of(base);
-        canvas.blend(overlay, 1.0);
+        canvas.blend(&overlay.clone().into(), 1.0);
         canvas.finish()
     }
 

@@ -148,6 +148,13 @@ impl Axis {
             .collect()
     }
 
+    /// Each output's first input, and its weights from there on.
+    pub fn taps(&self) -> impl ExactSizeIterator<Item = (usize, &[f32])> {
+        self.windows
+            .iter()
+            .map(|(start, taps)| (*start, &self.weights[taps.clone()]))
+    }
+
     /// The limits that allow all of `length` inputs.
     pub(crate) fn all(length: usize) -> (i64, i64) {
         (0, length as i64 - 1)

@@ -14,7 +14,7 @@ use crate::yuv::rgb_matrix;
 /// A frame that is read as RGB.
 #[derive(Debug, Clone)]
 pub(crate) struct Bitmap {
-    pub(super) frame: Frame,
+    pub(crate) frame: Frame,
     pub(super) is_opaque: bool,
 }
 
@@ -36,7 +36,7 @@ impl Bitmap {
     }
 
     /// Computes all rows and stores them as RGBA.
-    pub(super) fn collect(rows: Rows) -> Self {
+    pub(crate) fn collect(rows: Rows) -> Self {
         let is_opaque = !rows.has_alpha();
         let mut rows = rows.with_alpha();
         let (mut row, mut pixels) = (rows.buffer(), PlaneBuffer::new(rows.width * 4, rows.height));

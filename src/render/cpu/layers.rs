@@ -34,6 +34,11 @@ impl CpuCompositor {
 
     /// `rect` of the canvas with `picture` after the stages and the placement of `draw`.
     fn placed(&mut self, draw: &Draw, picture: &Picture, rect: PixelRect) -> Rows {
+        if let Some(filled) = draw.fill(picture, rect) {
+            let is_opaque = filled.is_opaque;
+            let frame = filled.collect();
+            return Bitmap { frame, is_opaque }.all_rows();
+        }
         if self.shortcuts
             && let Some((reduction, warp)) = reduce::split(&draw.placement, draw.bounds)
         {
@@ -95,7 +100,7 @@ impl CpuCompositor {
 
     /// The picture after `stages`. Video streams through them. With shortcuts, stills and text are stored in 8 bits
     /// after each, because the next frame is likely to show them again.
-    fn image(&mut self, picture: &Picture, stages: &[Offscreen]) -> Image {
+    pub(super) fn image(&mut self, picture: &Picture, stages: &[Offscreen]) -> Image {
         let last = stages.split_last();
         if is_opaque(&picture.frame) || !self.shortcuts && last.is_some() {
             return match last {
@@ -107,7 +112,7 @@ impl CpuCompositor {
         Image::Stored(self.bitmaps.get(&key).unwrap_or_else(|| {
             let bitmap = match last {
                 Some((stage, before)) => self.staged(picture, before, stage).into_rgba(),
-                None => Bitmap::new(picture.frame.clone()),
+                None => Bitmap::new(picture.pixels().clone()),
             };
             self.bitmaps
                 .insert(key, bitmap.frame.planes[0].data.len(), bitmap)

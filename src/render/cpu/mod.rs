@@ -1,5 +1,6 @@
 //! The CPU backend: runs a graph as chains of vectorised row kernels from [`shaders::cpu`].
 
+mod bytes;
 pub(crate) mod frames;
 mod layers;
 pub(crate) mod place;
@@ -12,6 +13,7 @@ use std::sync::Arc;
 
 use framelane_media::{Frame, PlaneBuffer};
 use shaders::cpu::Rows;
+use shaders::cpu::simd::single;
 use shaders::filter::Filter;
 use shaders::programs::blend::Mode;
 use shaders::programs::composite::cpu::{pack, unpack};
@@ -20,7 +22,7 @@ use crate::cache::{FrameCache, PictureKey};
 use crate::graph::Draw;
 use crate::offscreen::Offscreen;
 use crate::overlay::PreparedOverlay;
-use crate::pixels::{index, is_whole};
+use crate::pixels::index;
 use crate::{Compositor, Graph, Picture, RenderError, Unfinished};
 use frames::Bitmap;
 
@@ -71,6 +73,12 @@ impl CpuCompositor {
         canvas.as_chunks_mut().0.fill(graph.background);
         for draw in graph.visible(pictures) {
             if let Some(rect) = draw.bounds.cut(region) {
+                if !draw.reads_canvas()
+                    && let Some(layer) = self.scanlines(draw, pictures, rect)
+                {
+                    layer.blend_into(&mut canvas, region, single(draw.opacity));
+                    continue;
+                }
                 let layer = self.layer(draw, pictures, rect);
                 match &draw.backdrop {
                     Some(filter) => {
@@ -123,7 +131,7 @@ fn blend(canvas: &mut PlaneBuffer, (left, top): (usize, usize), layer: Rows, mod
 /// Verifies what the kernels rely on: every visible layer has a picture, and its frames are complete.
 pub(crate) fn check(graph: &Graph, pictures: &[Picture]) -> Result<(), RenderError> {
     let is_complete = |picture: &Picture| {
-        is_whole(&picture.frame) && picture.frame.width > 0 && picture.frame.height > 0
+        picture.is_whole() && picture.frame.width > 0 && picture.frame.height > 0
     };
     for layer in graph.visible(pictures).flat_map(Draw::layers) {
         if !pictures

@@ -268,7 +268,7 @@ pub(super) fn faded(rows: Rows, opacity: f64) -> Rows {
 }
 
 /// Blends `layers`, back to front, over a transparent `target` that contains their rectangles.
-pub(super) fn stack(mut layers: Vec<(PixelRect, Rows)>, target: PixelRect) -> Rows {
+pub(crate) fn stack(mut layers: Vec<(PixelRect, Rows)>, target: PixelRect) -> Rows {
     if matches!(&layers[..], [(rect, _)] if *rect == target) {
         return layers.remove(0).1;
     }

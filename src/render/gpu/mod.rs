@@ -117,7 +117,8 @@ impl GpuCompositor {
         self
     }
 
-    /// Lets it scale with mip levels and hardware filtering, and scale video before the conversion to RGB.
+    /// Lets it scale with mip levels and hardware filtering, scale video before the conversion to RGB, and transform the
+    /// raster of a shape instead of filling it again.
     #[must_use]
     pub fn with_shortcuts(mut self) -> Self {
         self.shortcuts = true;
@@ -156,6 +157,12 @@ impl GpuCompositor {
         let picture = pictures
             .get(index)
             .ok_or_else(|| RenderError::Picture(format!("layer {index} has no frame")))?;
+        if !self.shortcuts
+            && let Some((raster, placement)) = draw.filled(picture)
+        {
+            draw.placement = placement;
+            return Ok(textures::upload(&self.gpu, &raster)?.remove(0));
+        }
         if draw.stages.is_empty()
             && let Some(rect) = draw.bounds.cut(region)
             && let Some(image) = self.reduce(picture, &mut draw.placement, rect, encoder)?

@@ -63,7 +63,7 @@ impl Textures {
             planes.iter().for_each(|plane| gpu.hold(plane));
             return Ok(planes.clone());
         }
-        let planes = upload(gpu, &picture.frame)?;
+        let planes = upload(gpu, picture.pixels())?;
         self.uploads.insert(picture.id, planes.clone());
         Ok(planes)
     }
@@ -109,7 +109,7 @@ impl Textures {
 }
 
 /// The planes of `frame` as textures. The chroma of NV12 is one texture, which serves as U and as V.
-fn upload(gpu: &Gpu, frame: &Frame) -> Result<Vec<Image>, RenderError> {
+pub(super) fn upload(gpu: &Gpu, frame: &Frame) -> Result<Vec<Image>, RenderError> {
     let plane = |n: usize, format: TextureFormat| {
         let plane = &frame.planes[n];
         let stride = u32::try_from(plane.stride).map_err(|_| {

@@ -41,6 +41,22 @@ pub(super) fn blend_chroma(overlay: &PreparedOverlay, chroma: &mut PlaneBuffer, 
     }
 }
 
+/// Runs `change` on U and V of a row of interleaved chroma.
+pub(super) fn with_planar(chroma: &mut [u8], change: impl FnOnce(&mut [u8], &mut [u8])) {
+    let mut planar = vec![0; chroma.len()];
+    let (u, v) = planar.split_at_mut(chroma.len() / 2);
+    simd!(for (pair, (u, v)) in chroma
+        .as_chunks::<2>()
+        .0
+        .iter()
+        .zip(u.iter_mut().zip(v.iter_mut()))
+    {
+        [*u, *v] = *pair;
+    });
+    change(u, v);
+    simd!(interleave(u, v, chroma));
+}
+
 #[inline(always)]
 fn interleave(u: &[u8], v: &[u8], out: &mut [u8]) {
     for (pair, (u, v)) in out.as_chunks_mut().0.iter_mut().zip(u.iter().zip(v)) {

@@ -3,9 +3,9 @@
 
 use std::collections::VecDeque;
 
-use framelane_media::{Plane, PlaneBuffer};
+use framelane_media::PlaneBuffer;
 
-use super::PreparedOverlay;
+use super::Overlay;
 use crate::PixelRect;
 use crate::pixels::index;
 
@@ -15,21 +15,22 @@ const MAX_OVERLAP: u32 = 8;
 const MAX_OVERLAYS: usize = 64;
 const MAX_AREA: usize = 3;
 
-/// The latest I420 overlays of a canvas, topmost first, each with whether it has alpha and full opacity.
+/// The rectangles of the latest I420 overlays of a canvas, topmost first, with the overlay if it has alpha and full opacity.
 #[derive(Default)]
-pub(super) struct Seams(VecDeque<(PreparedOverlay, bool)>);
+pub(super) struct Seams(VecDeque<(PixelRect, Option<Overlay>)>);
 
 impl Seams {
     /// Corrects the `chroma` planes of an I420 or NV12 canvas into which `overlay` was just blended.
     pub(super) fn mend(
         &mut self,
-        overlay: &PreparedOverlay,
+        overlay: &Overlay,
         opacity: f32,
         canvas: PixelRect,
         chroma: &mut [PlaneBuffer],
     ) {
-        let has_edges = opacity >= 1.0 && !overlay.alpha.is_empty();
-        self.0.push_front((overlay.clone(), has_edges));
+        let has_edges = opacity >= 1.0 && overlay.has_alpha();
+        self.0
+            .push_front((overlay.at(), has_edges.then(|| overlay.clone())));
         // Chroma is left-sited, so the sample after an overlay's last column reaches into it.
         let reach = |rect: PixelRect| PixelRect {
             width: (rect.width + 2).min(canvas.width.saturating_sub(rect.x)),
@@ -39,9 +40,9 @@ impl Seams {
             .0
             .iter()
             .skip(1)
-            .filter(|(_, other)| has_edges || *other);
+            .filter(|(_, other)| has_edges || other.is_some());
         let strips = neighbours.filter_map(|(other, _)| {
-            let both = [other.at, overlay.at].map(reach);
+            let both = [*other, overlay.at()].map(reach);
             both[0].cut(both[1]).filter(|strip| {
                 strip.width.min(strip.height) <= MAX_OVERLAP && !both.contains(strip)
             })
@@ -68,17 +69,23 @@ impl Seams {
     }
 
     /// Adds an overlay of full opacity whose seams are already mended.
-    pub(super) fn record(&mut self, overlay: &PreparedOverlay, canvas: PixelRect) {
+    pub(super) fn record(&mut self, overlay: &Overlay, canvas: PixelRect) {
         self.0
-            .push_front((overlay.clone(), !overlay.alpha.is_empty()));
+            .push_front((overlay.at(), overlay.has_alpha().then(|| overlay.clone())));
+        self.evict(canvas);
+    }
+
+    /// Notes that `rect` was painted over, so that the overlays below it no longer give its colour.
+    pub(super) fn cover(&mut self, rect: PixelRect, canvas: PixelRect) {
+        self.0.push_front((rect, None));
         self.evict(canvas);
     }
 
     fn evict(&mut self, canvas: PixelRect) {
         let area = |rect: PixelRect| index(rect.width) * index(rect.height);
         let mut total = 0;
-        let fitting = self.0.iter().take(MAX_OVERLAYS).take_while(|(overlay, _)| {
-            total += area(overlay.at);
+        let fitting = self.0.iter().take(MAX_OVERLAYS).take_while(|(rect, _)| {
+            total += area(*rect);
             total <= MAX_AREA * area(canvas)
         });
         self.0.truncate(fitting.count());
@@ -95,17 +102,12 @@ impl Seams {
         let mut alpha = 0;
         let mut color = [0; 2];
         let mut is_covered = [false; 4];
-        for (overlay, has_edges) in self
-            .0
-            .iter()
-            .filter(|(overlay, _)| overlay.at.cut(block).is_some())
-        {
-            let (left, top) = block.offset_in(overlay.at);
-            let Some(plane) = overlay.alpha.first().filter(|_| *has_edges) else {
+        for (rect, overlay) in self.0.iter().filter(|(rect, _)| rect.meets(block)) {
+            let Some(overlay) = overlay else {
                 break;
             };
-            let pixels: [u8; 4] =
-                std::array::from_fn(|n| plane.data[(top + n / 2) * plane.stride + left + n % 2]);
+            let quad = overlay.quad(block.offset_in(*rect));
+            let pixels = quad.alpha;
             if pixels
                 .iter()
                 .zip(is_covered)
@@ -114,9 +116,8 @@ impl Seams {
                 break;
             }
             is_covered = std::array::from_fn(|n| is_covered[n] || pixels[n] > 1);
-            let sample = |plane: &Plane| u32::from(plane.data[top / 2 * plane.stride + left / 2]);
-            alpha += sample(&overlay.alpha[1]);
-            color = [0, 1].map(|n| color[n] + sample(&overlay.color.planes[n + 1]));
+            alpha += u32::from(quad.chroma_alpha);
+            color = [0, 1].map(|n| color[n] + u32::from(quad.chroma[n]));
             if alpha == 0 {
                 break;
             }

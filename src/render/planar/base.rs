@@ -3,7 +3,7 @@
 
 use super::{Key, Kind, PlanarCompositor};
 use crate::graph::{Draw, Source};
-use crate::overlay::{Canvas, PreparedOverlay};
+use crate::overlay::{Canvas, Overlay, PreparedOverlay};
 use crate::pixels::index;
 use crate::{Graph, Picture};
 
@@ -15,7 +15,7 @@ impl PlanarCompositor {
         draws: &[&Draw],
         pictures: &[Picture],
     ) -> Canvas {
-        let unchanged: Vec<PreparedOverlay> = draws
+        let unchanged: Vec<Overlay> = draws
             .iter()
             .take_while(|draw| draw.opacity >= 1.0 && matches!(draw.source, Source::Picture(_)))
             .map_while(|draw| {
@@ -37,9 +37,9 @@ impl PlanarCompositor {
     }
 
     /// The canvas of `key`, whose draws have these `overlays`.
-    fn base(&mut self, key: Key, overlays: &[PreparedOverlay]) -> Canvas {
+    fn base(&mut self, key: Key, overlays: &[Overlay]) -> Canvas {
         if let Some(cached) = self.overlays.get(&key) {
-            return Canvas::resumed(cached.color, overlays);
+            return Canvas::resumed(cached.dense().color, overlays);
         }
         let mut canvas = Canvas::new(key.graph.region, key.graph.background);
         for overlay in overlays {
@@ -48,12 +48,12 @@ impl PlanarCompositor {
         let blended = overlays
             .iter()
             .filter(|overlay| !canvas.is_replaced_by(overlay));
-        let blended: usize = blended.map(PreparedOverlay::bytes).sum();
+        let blended: usize = blended.map(Overlay::blended_bytes).sum();
         let bytes = index(canvas.rect.width) * index(canvas.rect.height) * 3 / 2;
         // Blending less than a frame's bytes is as cheap as the copy.
         if blended >= bytes {
             self.overlays
-                .insert(key, bytes, PreparedOverlay::opaque(canvas.finish()));
+                .insert(key, bytes, PreparedOverlay::opaque(canvas.finish()).into());
         }
         canvas
     }

@@ -34,6 +34,7 @@ impl PlanarCompositor {
         let inner = &instance.placement;
         let is_video = is_opaque(&picture.frame);
         let qualifies = draw.placement.exact
+            && draw.spans.is_none()
             && inner.is_upright()
             && inner.region.0 * inner.region.1 >= MIN_PIXELS
             && is_zoomed_in(inner)
@@ -60,12 +61,13 @@ impl PlanarCompositor {
             ..draw.clone()
         };
         blank.stages[0].instances[0].placement = inner.of_one_texel();
-        let decoration = self.overlay(&blank, &solid(0), canvas);
+        let decoration = self.overlay(&blank, &solid(0), canvas).dense();
         blank.stages[0].passes = stage.passes.iter().filter_map(black_border).collect();
         // Left of the photo, the matte is empty instead of repeating its edge.
         blank.bounds = blank.bounds.cut(photo.bounds)?;
         let matte = self.matte(&blank, MaskMode::Luminance, &solid(u8::MAX), photo.bounds);
-        decoration.with_black_replaced(&self.overlay(&photo, pictures, canvas), &matte)
+        let photo = self.overlay(&photo, pictures, canvas).dense();
+        decoration.with_black_replaced(&photo, &matte)
     }
 }
 

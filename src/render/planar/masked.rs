@@ -62,7 +62,7 @@ impl PlanarCompositor {
         if !qualifies {
             return None;
         }
-        let overlay = self.overlay(element, pictures, canvas);
+        let overlay = self.overlay(element, pictures, canvas).dense();
         let Some(mask) = masked.mask else {
             return Some(overlay);
         };
@@ -83,14 +83,14 @@ impl PlanarCompositor {
             draws: vec![mask.clone()],
         };
         let key = Key::new(Kind::Matte(mode), graph, pictures);
-        self.overlays.get(&key).unwrap_or_else(|| {
-            let luma = self.opacities(mask, mode, pictures, rect);
+        self.cached(key, |this, _| {
+            let luma = this.opacities(mask, mode, pictures, rect);
             let repeats_edge = mode.is_inverted() || rect.x == 0 || mask.bounds.x < rect.x;
             let filters = chroma_filters(rect.size(), repeats_edge);
             let chroma = video::collect(sample_plane(&luma, filters));
-            let matte = PreparedOverlay::from_planes(rect, [luma, chroma.clone(), chroma], None);
-            self.overlays.insert(key, matte.bytes(), matte)
+            PreparedOverlay::from_planes(rect, [luma, chroma.clone(), chroma], None).into()
         })
+        .dense()
     }
 
     /// The opacity that `mask` leaves at each pixel of `rect`.

@@ -29,7 +29,7 @@ use crate::cpu::frames::Bitmap;
 use crate::cpu::{self, CpuCompositor};
 use crate::graph::{Draw, Source};
 use crate::image::{MIN_DENSITY, SMALL_IMAGE};
-use crate::overlay::{Canvas, PreparedOverlay};
+use crate::overlay::{Canvas, Overlay, PreparedOverlay, SparseOverlay};
 use crate::path::Path;
 use crate::{Graph, Picture, PixelRect, RenderError, damage};
 use masked::Masked;
@@ -39,7 +39,7 @@ pub use routing::is_faster_on_cpu;
 #[derive(Debug)]
 pub struct PlanarCompositor {
     cpu: CpuCompositor,
-    overlays: FrameCache<Key, PreparedOverlay>,
+    overlays: FrameCache<Key, Overlay>,
     photos: photo::Photos,
     /// Nested scenes, and NV12 frames as I420, by picture ID.
     flattened: BTreeMap<u64, Frame>,
@@ -158,9 +158,10 @@ impl PlanarCompositor {
             for (side, offset, clip) in sides {
                 if let Some(overlay) = self
                     .overlay(side, pictures, canvas.rect)
+                    .dense()
                     .moved(offset, clip)
                 {
-                    canvas.blend(&overlay, single(side.opacity));
+                    canvas.blend(&overlay.into(), single(side.opacity));
                 }
             }
             return;
@@ -176,33 +177,51 @@ impl PlanarCompositor {
                 self.paint(canvas, side, pictures);
             }
         }
-        canvas.blend(&PreparedOverlay::opaque(next.finish()), single(progress));
+        let next = PreparedOverlay::opaque(next.finish());
+        canvas.blend(&next.into(), single(progress));
+    }
+
+    /// The overlay of `key`, which `create` draws unless it is cached.
+    fn cached(&mut self, key: Key, create: impl FnOnce(&mut Self, &Graph) -> Overlay) -> Overlay {
+        self.overlays.get(&key).unwrap_or_else(|| {
+            let overlay = create(self, &key.graph);
+            self.overlays.insert(key, overlay.bytes(), overlay)
+        })
     }
 
     /// `draw` at full opacity, so that a fading layer stays cached.
-    fn overlay(&mut self, draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> PreparedOverlay {
-        let key = Key::of_layer(draw, pictures, canvas);
-        self.overlays.get(&key).unwrap_or_else(|| {
-            let draw = &key.graph.draws[0];
-            let overlay = if let Some((frame, color)) = video::source(draw, pictures) {
-                video::overlay(draw, frame, color)
-            } else if let Some(masked) = self.masked_overlay(draw, pictures, canvas) {
-                masked
-            } else if let Some(framed) = self.framed_overlay(draw, pictures, canvas) {
-                framed
-            } else if let Some(frame) = self.reduced_photo(draw, pictures) {
-                video::overlay(draw, &frame, YuvColor::OUTPUT)
+    fn overlay(&mut self, draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> Overlay {
+        self.cached(Key::of_layer(draw, pictures, canvas), |this, graph| {
+            let draw = &graph.draws[0];
+            if let Some((frame, color)) = video::source(draw, pictures) {
+                video::overlay(draw, frame, color).into()
+            } else if let Some(masked) = this.masked_overlay(draw, pictures, canvas) {
+                masked.into()
+            } else if let Some(framed) = this.framed_overlay(draw, pictures, canvas) {
+                framed.into()
+            } else if let Some(frame) = this.reduced_photo(draw, pictures) {
+                video::overlay(draw, &frame, YuvColor::OUTPUT).into()
             } else {
-                let mut rect = draw.bounds.even();
-                if !draw.placement.covers(rect) {
-                    rect = damage::grown(draw.bounds, canvas.width, canvas.height);
-                }
-                photo::overlay(&mut self.photos, draw, pictures, rect).unwrap_or_else(|| {
-                    PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect)
-                })
-            };
-            self.overlays.insert(key, overlay.bytes(), overlay)
+                this.graphic_overlay(draw, pictures, canvas)
+            }
         })
+    }
+
+    /// The overlay of a `draw` whose pixels are RGB.
+    fn graphic_overlay(&mut self, draw: &Draw, pictures: &[Picture], canvas: PixelRect) -> Overlay {
+        let mut rect = draw.bounds.even();
+        if !draw.placement.covers(rect) {
+            rect = damage::grown(draw.bounds, canvas.width, canvas.height);
+        }
+        if let Some(photo) = photo::overlay(&mut self.photos, draw, pictures, rect) {
+            return photo.into();
+        }
+        let scanlines = self.cpu.scanlines(draw, pictures, draw.bounds);
+        // An opaque image has nothing to skip, and as planes it can become the canvas without a copy.
+        match scanlines.filter(|layer| !layer.is_opaque || draw.spans.is_some()) {
+            Some(layer) => SparseOverlay::new(layer, rect).into(),
+            None => PreparedOverlay::from_rows(self.cpu.layer(draw, pictures, rect), rect).into(),
+        }
     }
 
     /// A large opaque image as I420, if `draw` only reduces it, and so far that subsampled chroma loses little. A pan
@@ -218,7 +237,8 @@ impl PlanarCompositor {
         let is_large = u64::from(frame.width) * u64::from(frame.height) > SMALL_IMAGE;
         let min_density = if is_large { MIN_DENSITY } else { MIN_REDUCTION };
         let is_reduced = draw.placement.is_upright() && density.0.min(density.1) >= min_density;
-        if !is_reduced || !draw.stages.is_empty() || frame.width.min(frame.height) < MIN_SIDE {
+        let is_plain = draw.stages.is_empty() && draw.spans.is_none();
+        if !is_reduced || !is_plain || frame.width.min(frame.height) < MIN_SIDE {
             return None;
         }
         let region = PixelRect::sized(frame.width, frame.height);
@@ -232,20 +252,21 @@ impl PlanarCompositor {
             },
         };
         let converted = self.overlays.get(&key).or_else(|| {
-            let rows = Bitmap::new(frame.clone()).all_rows();
+            let rows = Bitmap::new(pictures[index].pixels().clone()).all_rows();
             let converted =
                 (!rows.has_alpha()).then(|| PreparedOverlay::from_rows(rows, region))?;
-            Some(self.overlays.insert(key, converted.bytes(), converted))
+            Some(
+                self.overlays
+                    .insert(key, converted.bytes(), converted.into()),
+            )
         });
-        Some(converted?.color)
+        Some(converted?.dense().color)
     }
 
-    fn group_overlay(&mut self, group: Graph, pictures: &[Picture]) -> PreparedOverlay {
-        let key = Key::new(Kind::Overlay, group, pictures);
-        self.overlays.get(&key).unwrap_or_else(|| {
-            let bitmap = Bitmap::opaque(self.cpu.compose(&key.graph, pictures));
-            let overlay = PreparedOverlay::from_rows(bitmap.all_rows(), key.graph.region);
-            self.overlays.insert(key, overlay.bytes(), overlay)
+    fn group_overlay(&mut self, group: Graph, pictures: &[Picture]) -> Overlay {
+        self.cached(Key::new(Kind::Overlay, group, pictures), |this, group| {
+            let bitmap = Bitmap::opaque(this.cpu.compose(group, pictures));
+            PreparedOverlay::from_rows(bitmap.all_rows(), group.region).into()
         })
     }
 }

@@ -40,6 +40,7 @@ pub(super) fn overlay(
     let placement = &draw.placement;
     let pixels = index(at.width) * index(at.height);
     let qualifies = draw.stages.is_empty()
+        && draw.spans.is_none()
         && placement.is_upright()
         && !placement.exact
         && placement.density.0.max(placement.density.1) <= MAX_DENSITY
@@ -50,7 +51,7 @@ pub(super) fn overlay(
     }
     let key = PictureKey::of(&pictures[layer]);
     let yuv = photos.get(&key).unwrap_or_else(|| {
-        let yuv = to_yuv444(frame);
+        let yuv = to_yuv444(pictures[layer].pixels());
         let bytes = yuv.iter().flatten().map(|plane| plane.data.len()).sum();
         photos.insert(key, bytes, yuv)
     })?;

@@ -58,7 +58,7 @@ fn a_photo_scaled_in_yuv_differs_from_rgb_by_rounding_alone() {
             let plain = PreparedOverlay::from_rows(cpu.layer(draw, &opaque, at), at);
             let [fast, plain] = [fast, plain].map(|overlay| {
                 let mut canvas = Canvas::new(graph.region, [200, 90, 30, 255]);
-                canvas.blend(&overlay, 1.0);
+                canvas.blend(&overlay.into(), 1.0);
                 samples(&canvas.finish())
             });
             let errors = fast
@@ -178,7 +178,7 @@ fn a_photo_that_zooms_within_its_decoration_matches_the_plain_path() {
             ]
             .map(|overlay| {
                 let mut canvas = Canvas::new(graph.region, [20, 190, 130, 255]);
-                canvas.blend(&overlay.unwrap(), 1.0);
+                canvas.blend(&overlay.unwrap().into(), 1.0);
                 samples(&canvas.finish())
             });
             assert!(cached == uncached, "{x} at {zoom}");

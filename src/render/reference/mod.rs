@@ -9,7 +9,7 @@ pub use convert::rgba_from_i420;
 use super::change::{Mixed, canvas, covering, input_area, mixed};
 use super::geometry::Placement;
 use super::offscreen;
-use super::pixels::{index, is_whole, lay_over, premultiplied, rgba_frame, row};
+use super::pixels::{index, lay_over, premultiplied, rgba_frame, row};
 use super::{Picture, PixelRect, RenderError, yuv};
 use framelane_media::{Frame, PixelFormat};
 use framelane_model::scene::{Change, Layer, Node, Scene};
@@ -25,7 +25,7 @@ const TIES_UP: f64 = 0.502;
 /// # Errors
 /// [`RenderError::Picture`] when a picture is shorter than its size.
 pub fn draw(scene: &Scene, pictures: &[Picture], region: PixelRect) -> Result<Frame, RenderError> {
-    let short = |picture: &&Picture| !is_whole(&picture.frame);
+    let short = |picture: &&Picture| !picture.is_whole();
     let all = pictures.iter();
     let mut all = all.flat_map(|picture| std::iter::once(picture).chain(&picture.earlier));
     if all.any(|picture| short(&picture)) {
@@ -91,13 +91,18 @@ impl Canvas {
 
     /// Lays one layer over what is there.
     fn draw(&mut self, scene: &Scene, layer: &Layer, picture: &Picture) {
-        if let Some((stages, placement)) = offscreen::stages(layer, picture) {
+        let draw = super::graph::draw(scene, layer, 0, picture, canvas(scene));
+        if let Some((raster, placement)) = draw.and_then(|draw| draw.filled(picture)) {
+            self.lay_over(scene, layer, &placement, &texels(&raster));
+        } else if let Some((stages, placement)) = offscreen::stages(layer, picture) {
             let earlier = picture.earlier.iter();
-            let earlier: Vec<_> = earlier.map(|picture| texels(&picture.frame)).collect();
+            let earlier: Vec<_> = earlier.map(|picture| texels(picture.pixels())).collect();
             let table = picture.table.as_deref();
-            let texels = stages.iter().fold(texels(&picture.frame), |texels, stage| {
-                texels.worked_on(stage, &earlier, table)
-            });
+            let texels = stages
+                .iter()
+                .fold(texels(picture.pixels()), |texels, stage| {
+                    texels.worked_on(stage, &earlier, table)
+                });
             self.lay_over(scene, layer, &placement, &texels);
         }
     }

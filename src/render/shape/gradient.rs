@@ -1,14 +1,17 @@
-//! Gradients by <https://www.w3.org/TR/css-images-3/#gradients>. tiny-skia's neither dither nor mix premultiplied.
+//! Gradients by <https://www.w3.org/TR/css-images-3/#gradients>, mixed premultiplied and dithered.
+
+use std::ops::Range;
 
 use framelane_model::composition::{
     Gradient, GradientKind, Length, RadialGeometry, RadialSize, Rgba,
 };
-use kurbo::Vec2;
-use resvg::tiny_skia::Pixmap;
+use kurbo::{Affine, Point, Vec2};
 use shaders::cpu::simd::{max, min, to_int};
 use shaders::simd;
 
-use super::narrow;
+use super::{SNAP, narrow};
+use crate::pixels::whole;
+use crate::scanlines::Pixel;
 
 /// The thresholds of ordered dithering, in sixteenths.
 const BAYER: [[u8; 4]; 4] = [[0, 8, 2, 10], [12, 4, 14, 6], [3, 11, 1, 9], [15, 7, 13, 5]];
@@ -48,16 +51,16 @@ impl Ramp {
 
     /// Replaces each pixel by its alpha times the dithered colour at its offset.
     #[inline(always)]
-    fn shade(self, pixels: &mut [[u8; 4]], offsets: &[f32], thresholds: &[f32]) {
+    fn shade(self, pixels: &mut [Pixel], offsets: &[f32], thresholds: &[f32]) {
         for ((pixel, offset), threshold) in pixels.iter_mut().zip(offsets).zip(thresholds) {
-            let coverage = (u32::from_le_bytes(*pixel) >> 24) as f32 / 255.0;
+            let coverage = (*pixel >> 24) as f32 / 255.0;
             let mut codes = [0; 4];
             for (channel, code) in codes.iter_mut().enumerate() {
                 let color = self.color[channel] + self.slope[channel] * (offset - self.start);
                 *code = truncated(color * coverage + threshold);
             }
             let [r, g, b, a] = codes;
-            *pixel = (r.min(a) | g.min(a) << 8 | b.min(a) << 16 | a << 24).to_le_bytes();
+            *pixel = r.min(a) | g.min(a) << 8 | b.min(a) << 16 | a << 24;
         }
     }
 }
@@ -70,48 +73,75 @@ fn truncated(value: f32) -> u32 {
     nearest.wrapping_sub(u32::from(nearest as f32 > value))
 }
 
-/// Multiplies the coverage in `pixmap` by the gradient. The box has `size`, and the pixmap starts at `origin` in it, both
-/// in pixels, of which a box unit has `detail`.
-pub(super) fn shade(
-    pixmap: &mut Pixmap,
-    gradient: &Gradient,
-    size: (f64, f64),
-    origin: (f64, f64),
-    detail: f64,
-) {
-    let (center, scale) = match gradient.kind {
-        GradientKind::Linear => line(gradient, size),
-        GradientKind::Radial => ellipse(gradient, size, detail),
-    };
-    let (ramps, width) = (ramps(gradient), pixmap.width());
-    let columns: Vec<f32> = (0..width)
-        .map(|x| narrow((origin.0 + f64::from(x) + 0.5 - center.x) * scale.x))
-        .collect();
-    let thresholds: [Vec<f32>; 4] = BAYER.map(|row| {
-        let row = row.map(|threshold| (f32::from(threshold) + 0.5) / 16.0);
-        row.repeat(columns.len().div_ceil(4))
-    });
-    let mut offsets = vec![0.0; columns.len()];
-    for ((row, y), thresholds) in pixmap
-        .data_mut()
-        .chunks_exact_mut(width as usize * 4)
-        .zip(0_u32..)
-        .zip(thresholds.iter().cycle())
-    {
-        let y = narrow((origin.1 + f64::from(y) + 0.5 - center.y) * scale.y);
-        simd!(fill_offsets(gradient.kind, &columns, y, &mut offsets));
+/// A gradient on a pixel grid.
+pub(super) struct Shading {
+    kind: GradientKind,
+    ramps: Vec<Ramp>,
+    /// From the grid to coordinates in which the offset is a sum or a length.
+    to_offset: Affine,
+    /// Those coordinates for each column of the first row.
+    columns: [Vec<f32>; 2],
+    thresholds: [Vec<f32>; 4],
+    offsets: Vec<f32>,
+}
+
+impl Shading {
+    /// The `gradient` of a box of `size`, on a grid with `width` columns. The dither pattern moves with the box.
+    pub(super) fn new(
+        gradient: &Gradient,
+        size: (f64, f64),
+        to_grid: Affine,
+        width: usize,
+    ) -> Self {
+        let (center, scale) = match gradient.kind {
+            GradientKind::Linear => line(gradient, size),
+            GradientKind::Radial => ellipse(gradient, size),
+        };
+        let to_offset = Affine::scale_non_uniform(scale.x, scale.y)
+            * Affine::translate(-center)
+            * to_grid.inverse()
+            * Affine::translate((0.5, 0.5));
+        let [a, b, ..] = to_offset.as_coeffs();
+        let origin = to_grid.translation();
+        let [first_column, first_row] = [origin.x, origin.y].map(|origin| {
+            let phase = whole(-(origin + SNAP).floor()).rem_euclid(4);
+            usize::try_from(phase).unwrap_or(0)
+        });
+        Self {
+            kind: gradient.kind,
+            ramps: ramps(gradient),
+            to_offset,
+            columns: [a, b].map(|step| (0..width).map(|x| narrow(x as f64 * step)).collect()),
+            thresholds: std::array::from_fn(|y| {
+                let row = BAYER[(y + first_row) % 4].iter().cycle().skip(first_column);
+                let row = row.map(|threshold| (f32::from(*threshold) + 0.5) / 16.0);
+                row.take(width).collect()
+            }),
+            offsets: vec![0.0; width],
+        }
+    }
+
+    /// Multiplies the coverage in the alpha of some `columns` of row `y` by the gradient.
+    pub(super) fn shade(&mut self, y: usize, columns: Range<usize>, row: &mut [Pixel]) {
+        let start = self.to_offset * Point::new(0.0, y as f64);
+        let offsets = &mut self.offsets[columns.clone()];
+        let steps = self.columns.each_ref().map(|all| &all[columns.clone()]);
+        let start = [start.x, start.y].map(narrow);
+        simd!(fill_offsets(self.kind, steps, start, offsets));
+        let thresholds = &self.thresholds[y % 4][columns.clone()];
         simd!(shade_row(
-            &ramps,
-            row.as_chunks_mut().0,
-            &offsets,
+            &self.ramps,
+            &mut row[columns],
+            offsets,
             thresholds
         ));
     }
 }
 
 #[inline(always)]
-fn fill_offsets(kind: GradientKind, columns: &[f32], y: f32, offsets: &mut [f32]) {
-    for (offset, x) in offsets.iter_mut().zip(columns) {
+fn fill_offsets(kind: GradientKind, steps: [&[f32]; 2], start: [f32; 2], offsets: &mut [f32]) {
+    for ((offset, x), y) in offsets.iter_mut().zip(steps[0]).zip(steps[1]) {
+        let (x, y) = (start[0] + x, start[1] + y);
         *offset = match kind {
             GradientKind::Linear => x + y + 0.5,
             GradientKind::Radial => (x * x + y * y).sqrt(),
@@ -121,7 +151,7 @@ fn fill_offsets(kind: GradientKind, columns: &[f32], y: f32, offsets: &mut [f32]
 
 /// Shades a row in runs of pixels that share a ramp.
 #[inline(always)]
-fn shade_row(ramps: &[Ramp], pixels: &mut [[u8; 4]], offsets: &[f32], thresholds: &[f32]) {
+fn shade_row(ramps: &[Ramp], pixels: &mut [Pixel], offsets: &[f32], thresholds: &[f32]) {
     let mut start = 0;
     while let Some(offset) = offsets.get(start) {
         let index = ramps.partition_point(|ramp| ramp.end <= *offset);
@@ -136,7 +166,7 @@ fn shade_row(ramps: &[Ramp], pixels: &mut [[u8; 4]], offsets: &[f32], thresholds
     }
 }
 
-/// The middle of a linear gradient, and its change of offset per pixel.
+/// The middle of a linear gradient, and its change of offset per unit of the box.
 fn line(gradient: &Gradient, (width, height): (f64, f64)) -> (Vec2, Vec2) {
     let (sin, cos) = libm::sincos(gradient.angle.to_radians());
     let direction = if gradient.is_diagonal {
@@ -149,7 +179,7 @@ fn line(gradient: &Gradient, (width, height): (f64, f64)) -> (Vec2, Vec2) {
 }
 
 /// The centre of a radial gradient, and the reciprocals of its radii.
-fn ellipse(gradient: &Gradient, (width, height): (f64, f64), detail: f64) -> (Vec2, Vec2) {
+fn ellipse(gradient: &Gradient, (width, height): (f64, f64)) -> (Vec2, Vec2) {
     let RadialGeometry { center, size } = gradient.radial.unwrap_or(RadialGeometry {
         center: (
             Length::Percent(gradient.center.x * 100.0),
@@ -161,9 +191,7 @@ fn ellipse(gradient: &Gradient, (width, height): (f64, f64), detail: f64) -> (Ve
             is_corner: true,
         },
     });
-    let pixels = |x: Length, y: Length| {
-        Vec2::new(x.pixels(width / detail), y.pixels(height / detail)) * detail
-    };
+    let pixels = |x: Length, y: Length| Vec2::new(x.pixels(width), y.pixels(height));
     let center = pixels(center.0, center.1);
     let radii = match size {
         RadialSize::Radii(x, y) => pixels(x, y),

@@ -1,15 +1,26 @@
-//! Rasterises shapes and gradients with tiny-skia. Every backend composites the same raster.
+//! Shapes and gradients. A flat shape is [filled](Spans) at its real transform; effects and tilts work on its raster.
 
+mod edges;
 mod gradient;
 mod outline;
+mod paint;
+mod scan;
+mod spans;
+#[cfg(test)]
+mod tests;
 
-use framelane_media::Frame;
-use framelane_model::composition::{self, Fill, Rgba};
+use std::sync::OnceLock;
+
+use framelane_media::{Frame, PixelFormat};
+use framelane_model::composition::{self, Fill, FillRule, Rgba};
 use framelane_model::scene::{Graphic, Rect};
-use kurbo::Shape as _;
-use resvg::tiny_skia::{BlendMode, Color, FillRule, Paint, Path, Pixmap, Shader, Transform};
+use kurbo::{Affine, Shape as _};
+use resvg::tiny_skia::Transform;
 
-use crate::pixels::rgba_frame;
+use self::paint::{Operator, Painted};
+pub(crate) use self::scan::add_crossing;
+pub use self::spans::Spans;
+use crate::PixelRect;
 
 /// A larger raster is drawn at a lower resolution and enlarged.
 const MAX_SIDE: f64 = 16_000.0;
@@ -36,17 +47,75 @@ pub(crate) struct Target {
     pub(crate) window: Option<[(f64, f64); 2]>,
 }
 
-/// An outline with its paint.
-struct Painted {
-    path: Path,
-    fill: Fill,
-    rule: FillRule,
-    blend_mode: BlendMode,
+/// A graphic in its box, as outlines.
+#[derive(Debug)]
+pub struct Shape {
+    size: (f64, f64),
+    layers: Vec<Painted>,
+    /// Its fill, if it is the box itself without a stroke.
+    box_fill: Option<Fill>,
+    /// From the box to the pixels of the raster.
+    to_raster: Affine,
+    raster_rect: PixelRect,
+    raster: OnceLock<Frame>,
 }
 
-/// Premultiplied RGBA and its area in box coordinates. `None`: nothing is visible.
-pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> {
-    let layers = layers(graphic, target);
+impl Shape {
+    pub(crate) fn new(graphic: &Graphic, target: &Target) -> Self {
+        let path = graphic.outline(target.size);
+        let layers = layers(graphic, &path, target);
+        let (to_raster, raster_rect) =
+            raster_grid(&layers, target).unwrap_or((Affine::IDENTITY, PixelRect::sized(1, 1)));
+        let is_box = graphic.stroke.is_none()
+            && graphic.white_area.is_none()
+            && outline::is_rectangle(&path, (graphic.view_box[2], graphic.view_box[3]));
+        Self {
+            size: target.size,
+            layers,
+            box_fill: is_box.then(|| graphic.fill.clone()),
+            to_raster,
+            raster_rect,
+            raster: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn has_gradient(&self) -> bool {
+        let mut fills = self.layers.iter().map(|layer| &layer.fill);
+        fills.any(|fill| matches!(fill, Fill::Gradient(_)))
+    }
+
+    /// The raster's area in box coordinates.
+    pub(crate) fn area(&self) -> Rect {
+        let PixelRect { width, height, .. } = self.raster_rect;
+        let [detail, .., left, top] = self.to_raster.as_coeffs();
+        Rect {
+            x: -left / detail,
+            y: -top / detail,
+            width: f64::from(width) / detail,
+            height: f64::from(height) / detail,
+        }
+    }
+
+    /// A frame without planes that has the raster's size.
+    pub(crate) fn placeholder(&self) -> Frame {
+        Frame {
+            width: self.raster_rect.width,
+            height: self.raster_rect.height,
+            format: PixelFormat::Rgba,
+            planes: Vec::new(),
+        }
+    }
+
+    /// Premultiplied RGBA, drawn on first use.
+    pub(crate) fn raster(&self) -> &Frame {
+        self.raster.get_or_init(|| {
+            paint::scanlines(&self.layers, self.size, self.to_raster, self.raster_rect).collect()
+        })
+    }
+}
+
+/// The map from the box to a raster that holds the ink of `layers`, and that raster's pixels. `None`: nothing is visible.
+fn raster_grid(layers: &[Painted], target: &Target) -> Option<(Affine, PixelRect)> {
     let bounds = layers.iter().map(|layer| {
         let bounds = layer.path.bounds();
         let [left, top, right, bottom] =
@@ -66,39 +135,8 @@ pub(crate) fn draw(graphic: &Graphic, target: &Target) -> Option<(Frame, Rect)> 
         .min((MAX_PIXELS / ink.area()).sqrt());
     let (left, width) = pixel_span(ink.x0 * detail, ink.x1 * detail, target.fraction.0);
     let (top, height) = pixel_span(ink.y0 * detail, ink.y1 * detail, target.fraction.1);
-    let mut pixmap = Pixmap::new(width, height)?;
-    let to_pixels = Transform::from_scale(narrow(detail), narrow(detail))
-        .post_translate(narrow(-left), narrow(-top));
-    for Painted {
-        path,
-        fill,
-        rule,
-        blend_mode,
-    } in layers
-    {
-        let solid = match &fill {
-            Fill::Solid(solid) => color(*solid),
-            // The fill is drawn first, so the pixmap holds its coverage alone.
-            Fill::Gradient(_) => Color::WHITE,
-        };
-        let paint = Paint {
-            shader: Shader::SolidColor(solid),
-            blend_mode,
-            ..Paint::default()
-        };
-        pixmap.fill_path(&path, &paint, rule, to_pixels, None);
-        if let Fill::Gradient(fill) = &fill {
-            let size = (target.size.0 * detail, target.size.1 * detail);
-            gradient::shade(&mut pixmap, fill, size, (left, top), detail);
-        }
-    }
-    let area = Rect {
-        x: left / detail,
-        y: top / detail,
-        width: f64::from(width) / detail,
-        height: f64::from(height) / detail,
-    };
-    Some((rgba_frame(width, height, pixmap.take()), area))
+    let to_raster = Affine::new([detail, 0.0, 0.0, detail, -left, -top]);
+    (width > 0 && height > 0).then_some((to_raster, PixelRect::sized(width, height)))
 }
 
 /// Whether a polyline would lose resolution if it were drawn whole.
@@ -124,33 +162,28 @@ fn pixel_span(from: f64, to: f64, fraction: f64) -> (f64, u32) {
 }
 
 /// The outlines of the fill, the stroke and the background in box coordinates, with their paints.
-fn layers(graphic: &Graphic, target: &Target) -> Vec<Painted> {
+fn layers(graphic: &Graphic, path: &kurbo::BezPath, target: &Target) -> Vec<Painted> {
     let ([x, y, width, height], size) = (graphic.view_box, target.size);
     let scale = (size.0 / width, size.1 / height);
     if size.0.min(size.1) * target.detail < SNAP {
         return Vec::new();
     }
-    let path = graphic.outline(size);
-    let rule = match graphic.fill_rule {
-        composition::FillRule::NonZero => FillRule::Winding,
-        composition::FillRule::EvenOdd => FillRule::EvenOdd,
-    };
     let fill = outline::to_skia(path.elements())
         .filter(|_| !matches!(graphic.fill, Fill::Solid(Rgba { a: 0, .. })))
         .map(|path| Painted {
             path,
             fill: graphic.fill.clone(),
-            rule,
-            blend_mode: BlendMode::SourceOver,
+            rule: graphic.fill_rule,
+            operator: Operator::Over,
         });
     let stroke = graphic.stroke.as_ref().and_then(|stroke| {
         // Curves are subdivided by this scale, so it is bounded too.
         let scale = (scale.0.max(scale.1) * target.detail).min(MAX_SIDE / width.max(height));
         Some(Painted {
-            path: outline::stroked(&path, stroke, scale)?,
+            path: outline::stroked(path, stroke, scale)?,
             fill: Fill::Solid(stroke.color),
-            rule: FillRule::Winding,
-            blend_mode: BlendMode::SourceOver,
+            rule: FillRule::NonZero,
+            operator: Operator::Over,
         })
     });
     let background = graphic.white_area.and_then(|[left, top, right, bottom]| {
@@ -158,8 +191,8 @@ fn layers(graphic: &Graphic, target: &Target) -> Vec<Painted> {
         Some(Painted {
             path: outline::to_skia(area.to_path(1.0).elements())?,
             fill: Fill::Solid(WHITE),
-            rule: FillRule::Winding,
-            blend_mode: BlendMode::DestinationOver,
+            rule: FillRule::NonZero,
+            operator: Operator::Under,
         })
     });
     let to_box = Transform::from_scale(narrow(scale.0), narrow(scale.1));
@@ -171,10 +204,6 @@ fn layers(graphic: &Graphic, target: &Target) -> Vec<Painted> {
         })
     })
     .collect()
-}
-
-fn color(Rgba { r, g, b, a }: Rgba) -> Color {
-    Color::from_rgba8(r, g, b, a)
 }
 
 #[expect(

@@ -2,7 +2,7 @@
 
 use framelane_model::composition::{LineCap, LineJoin};
 use framelane_model::scene::{Stroke, subpaths};
-use kurbo::{BezPath, ParamCurve as _, ParamCurveArclen as _, PathEl, Shape as _};
+use kurbo::{BezPath, ParamCurve as _, ParamCurveArclen as _, PathEl, Point, Shape as _};
 use resvg::tiny_skia::{self, Path, PathBuilder, StrokeDash};
 
 use super::narrow;
@@ -25,6 +25,20 @@ pub(super) fn to_skia(elements: &[PathEl]) -> Option<Path> {
         }
     }
     path.finish()
+}
+
+/// Whether `path` runs once around the rectangle from the origin to `size`.
+pub(super) fn is_rectangle(path: &BezPath, (width, height): (f64, f64)) -> bool {
+    let is_corner =
+        |point: Point| [0.0, width].contains(&point.x) && [0.0, height].contains(&point.y);
+    let is_side = |element: &PathEl| match element {
+        PathEl::MoveTo(point) | PathEl::LineTo(point) => is_corner(*point),
+        PathEl::QuadTo(..) | PathEl::CurveTo(..) => false,
+        PathEl::ClosePath => true,
+    };
+    path.elements().len() <= 6
+        && path.elements().iter().all(is_side)
+        && (path.area().abs() / (width * height) - 1.0).abs() < 1e-9
 }
 
 /// The outline of `stroke` along `path`, accurate at `scale` pixels per unit.

@@ -1,11 +1,13 @@
 //! The rasters of the current and the previous frame's shapes.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use framelane_model::scene::{Layer, Scene};
 
-use super::{bytes_of, fraction, id, nothing, window};
-use crate::shape::{self, Target};
+use super::{fraction, id, nothing, window};
+use crate::pixels::index;
+use crate::shape::{self, Shape, Target};
 use crate::{Picture, RenderError};
 
 const MAX_BYTES: usize = 1 << 30;
@@ -25,15 +27,19 @@ struct Rasters {
 impl Rasters {
     /// `key` is new.
     fn insert(&mut self, key: u64, picture: Picture) {
-        self.bytes += bytes_of(&picture.frame);
+        self.bytes += raster_bytes(&picture);
         self.pictures.insert(key, picture);
     }
 
     fn remove(&mut self, key: u64) -> Option<Picture> {
         let picture = self.pictures.remove(&key)?;
-        self.bytes -= bytes_of(&picture.frame);
+        self.bytes -= raster_bytes(&picture);
         Some(picture)
     }
+}
+
+fn raster_bytes(picture: &Picture) -> usize {
+    index(picture.frame.width) * index(picture.frame.height) * 4
 }
 
 impl Shapes {
@@ -62,12 +68,16 @@ impl Shapes {
         if let Some(picture) = self.current.pictures.get(&key) {
             return Ok(picture.clone());
         }
-        let raster = layer
-            .graphic
-            .as_deref()
-            .and_then(|graphic| shape::draw(graphic, &target));
-        let (frame, area) = raster.unwrap_or_else(|| (nothing().frame, nothing().area));
-        let picture = Picture::new(key, frame, area);
+        let picture = match layer.graphic.as_deref() {
+            Some(graphic) => {
+                let shape = Arc::new(Shape::new(graphic, &target));
+                Picture {
+                    shape: Some(Arc::clone(&shape)),
+                    ..Picture::new(key, shape.placeholder(), shape.area())
+                }
+            }
+            None => Picture::new(key, nothing().frame, nothing().area),
+        };
         self.current.insert(key, picture.clone());
         if self.current.bytes + self.previous.bytes > MAX_BYTES {
             self.previous = Rasters::default();

@@ -2,9 +2,9 @@
 //! one row, as they do in a wide stroke or a long run of joined letters.
 
 use super::edge::{Contour, sides};
-use super::layout::narrow;
 use super::paint::pixel;
 use super::raster::{Bounds, Stamp};
+use crate::shape::add_crossing;
 
 /// The rows that are accumulated together, which bounds the memory.
 const STRIP: usize = 128;
@@ -85,30 +85,5 @@ fn add_edge(strip: &mut [f32], stride: usize, from: [f64; 2], to: [f64; 2]) {
         let next_x = upper[0] + (next_y - upper[1]) * slope;
         add_crossing(changes, x.min(next_x), x.max(next_x), sign * (next_y - y));
         (x, y) = (next_x, next_y);
-    }
-}
-
-/// The same within one row, of an edge between the columns `left` and `right`. The last of `changes` is no pixel.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the cast saturates"
-)]
-fn add_crossing(changes: &mut [f32], left: f64, right: f64, height: f64) {
-    let right = right.max(left + 1e-6);
-    let per_column = height / (right - left);
-    if left < 0.0 {
-        changes[0] += narrow(per_column * (right.min(0.0) - left));
-    }
-    let mut x = left.max(0.0);
-    let mut column = x as usize;
-    while x < right && column < changes.len() - 1 {
-        let end = (column + 1) as f64;
-        let next = right.min(end);
-        let share = per_column * (next - x);
-        let own = share * (end - (x + next) / 2.0);
-        changes[column] += narrow(own);
-        changes[column + 1] += narrow(share - own);
-        (x, column) = (next, column + 1);
     }
 }
