@@ -23,7 +23,7 @@ const MIN_STATIC_FRAMES: u64 = 15;
 /// The kinds of segment that `rate_control: auto` encodes at a constant QP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SegmentClass {
-    /// Text, shapes, SVGs and small images, over large images and gradients that are at rest.
+    /// Text, shapes and small images, over large images and gradients that are at rest.
     Graphics,
     /// Graphics in which a large area changes its colour gradually.
     ColorShift,

@@ -81,8 +81,9 @@ pub(in crate::gst) fn auto(
         // Decimation would drop the small residuals around edges, which add up to a halo. Weighted prediction of a
         // fade needs `subme=2`.
         SegmentClass::ColorShift => ("subme=2:dct-decimate=0:aq-strength=0.75", zones(-2, 4)),
-        // A photo moves as a whole, so it needs no inter partitions.
-        SegmentClass::Photos => ("subme=1:aq-strength=0.5:partitions=i8x8,i4x4", zones(-4, 2)),
+        // A photo moves as a whole, so it needs no inter partitions. Less adaptive quantisation would spend up to
+        // 1.6 times the bits on sharp edges, as in a façade, a map or a screenshot.
+        SegmentClass::Photos => ("subme=1:aq-strength=0.8:partitions=i8x8,i4x4", zones(-4, 3)),
     };
     if class != SegmentClass::Graphics {
         // Seven would change the SPS.

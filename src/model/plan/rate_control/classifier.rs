@@ -1,6 +1,6 @@
 //! Finds a segment's [`SegmentClass`] from its scenes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use framelane_types::Digest;
 use shaders::catalogue::Mixing;
@@ -26,8 +26,6 @@ const CHARACTER_WIDTH: f64 = 0.5;
 #[derive(Default)]
 pub(super) struct Classifier<'a> {
     elements: &'a [Element],
-    /// The sources that are SVGs. Their flat areas and sharp edges are graphics, at any size.
-    vectors: BTreeSet<Digest>,
     /// The estimated size of each text on one line, by the name that scenes use. Its box may be much larger.
     text_sizes: BTreeMap<Digest, (f64, f64)>,
     has_video_or_noise: bool,
@@ -75,13 +73,8 @@ impl<'a> Classifier<'a> {
             let width = characters as f64 * CHARACTER_WIDTH * style.font_size;
             (lines.digest, (width, style.font_size))
         });
-        let vectors = timeline
-            .sources
-            .iter()
-            .filter(|source| source.info.is_vector());
         Self {
             elements: &timeline.composition.elements,
-            vectors: vectors.map(|source| source.digest).collect(),
             text_sizes: sizes.collect(),
             ..Self::default()
         }
@@ -157,7 +150,7 @@ impl<'a> Classifier<'a> {
         self.compared_frames += 1;
         self.scrolling_frames += u64::from(moving_text >= LARGE_SHARE);
         self.has_large_change |= changed >= LARGE_SHARE;
-        // Photos get little adaptive quantisation, so a gradient around them would band.
+        // Photos get less adaptive quantisation, so a gradient around them would band.
         let required = others.clamp(LARGE_SHARE, 1.0 - LARGE_SHARE);
         self.photo_frames += u64::from(moving_images >= required);
     }
@@ -213,12 +206,12 @@ impl<'a> Classifier<'a> {
             kind,
             placement: parent.place(layer, scene, transition),
         };
-        let paint = || parent.paint.within(layer, transition);
         let share = parent.share_of(layer, scene);
         let fill = layer.graphic.as_ref().map(|graphic| &graphic.fill);
         match (fill, layer.content) {
             (Some(Fill::Solid(color)), _) => {
-                self.color_shift.add_fill(*color, &paint(), share);
+                let paint = parent.paint.within(layer, transition);
+                self.color_shift.add_fill(*color, &paint, share);
                 None
             }
             (Some(Fill::Gradient(gradient)), _) => {
@@ -226,10 +219,6 @@ impl<'a> Classifier<'a> {
                 self.has_dark_gradient |=
                     share >= LARGE_SHARE && stops.any(|stop| is_dark(stop.color, scene.background));
                 Some(texture(Kind::Gradient, layer))
-            }
-            (None, Content::Still { source }) if self.vectors.contains(&source) => {
-                self.color_shift.add(paint().with(&source), share);
-                None
             }
             (None, Content::Still { .. }) => Some(texture(Kind::Image, layer)),
             (None, Content::Text { text }) => {

@@ -3,11 +3,9 @@ use serde_json::{Value, json};
 use super::SegmentClass::{ColorShift, Graphics, Photos};
 use super::*;
 use crate::plan::Reuse;
-use crate::timeline::MediaInfo;
 use crate::timeline::testing::{frames, picture, timeline, video};
 
 const IMAGE: &str = "https://example.com/image";
-const SVG: &str = "https://example.com/svg";
 const VIDEO: &str = "https://example.com/video";
 
 fn with(mut object: Value, fields: &Value) -> Value {
@@ -27,10 +25,6 @@ fn analyze_with(fields: &Value, reuse: Reuse) -> SegmentAnalysis {
     let text = body.to_string();
     let mut sources = Vec::new();
     sources.extend(text.contains(IMAGE).then(|| picture(1280, 720)));
-    sources.extend(text.contains(SVG).then(|| MediaInfo {
-        container: "svg".into(),
-        ..picture(1280, 720)
-    }));
     sources.extend(
         text.contains(VIDEO)
             .then(|| video(16, 9, frames(0, 30, 60))),
@@ -91,10 +85,6 @@ fn the_layers_decide_the_class() {
         ),
         (json!([zooming("60%")]), Some(Photos)),
         (
-            json!([with(zooming("60%"), &json!({"source_url": SVG}))]),
-            Some(Graphics),
-        ),
-        (
             json!([with(zooming("100%"), &json!({"mask": "m"})), {"type": "text", "id": "m", "text": "a", "duration": 1}]),
             Some(Photos),
         ),
@@ -131,7 +121,6 @@ fn a_large_area_that_changes_its_colour_gradually_is_a_colour_shift() {
     let small = with(shape.clone(), &json!({"width": "30%", "height": "30%"}));
     let outline = with(shape.clone(), &json!({"fill": "none", "stroke": "red"}));
     let scene = json!({"type": "scene", "duration": 1, "background_color": "red", "elements": [moving_shape(30)]});
-    let svg = json!({"type": "image", "source_url": SVG, "duration": 1});
     let text = json!({"type": "text", "text": "A large headline", "duration": 1, "font_size": 200});
     for (element, fields, expected) in [
         (&shape, colors("fill"), ColorShift),
@@ -143,7 +132,6 @@ fn a_large_area_that_changes_its_colour_gradually_is_a_colour_shift() {
         (&outline, fade.clone(), Graphics),
         (&scene, colors("background_color"), ColorShift),
         (&scene, fade.clone(), ColorShift),
-        (&svg, colors("color_overlay"), ColorShift),
         (&text, colors("text_color"), ColorShift),
     ] {
         let element = with(element.clone(), &fields);
