@@ -2,18 +2,20 @@
 //!
 //! A `u32` holds two channels of 16 bits each, and a pixel loads the texels of one row together.
 
+use wide::f32x4;
+
 use super::{BATCH, Batch, Warp};
 use crate::cpu::simd::{centre, max, min, prefetch, single, to_int};
 use crate::simd;
 
 const MAX_TAPS: usize = 4;
 /// How far a tent may reach beyond its taps, in texels. The texel that it loses has at most 5.3 % of the weight, and
-/// only in every eighth pixel any.
+/// none in seven pixels of eight.
 pub(super) const SLACK: f64 = 1.0 / 16.0;
 /// Radii are interpolated along a batch. In its middle, they may be off by these texels.
-const MAX_RADIUS_ERROR: f64 = 1.0 / 256.0;
+const MAX_RADIUS_ERROR: f32 = 1.0 / 256.0;
 /// Texels are prefetched for the target row that is this far below.
-const PREFETCH_ROWS: f64 = 3.0;
+const PREFETCH_ROWS: f32 = 3.0;
 /// The sum of a pixel's weights along one axis.
 const UNIT: u32 = 256;
 /// Red and blue, or after a shift green and alpha.
@@ -77,48 +79,51 @@ impl Filter {
         reason = "only a prefetch depends on it"
     )]
     pub(super) fn of(warp: &Warp, (x, y): (f64, f64), count: usize) -> Option<Self> {
-        let map = &warp.to_texel;
-        let columns = [x, x + count as f64 / 2.0, x + count as f64];
-        let depths = columns.map(|x| map.weight((x, y)));
-        let is_in_front = depths[0] > 0.0 && depths[2] > 0.0;
-        if !warp.shortcuts || warp.filtered_from.is_some() || !is_in_front {
+        if !warp.shortcuts || warp.filtered_from.is_some() {
             return None;
         }
-        let mut widest = 1.0_f64;
+        let map = &warp.to_texel;
+        // The batch's left edge, its middle and its right edge.
+        let columns = f32x4::from([0.0, 0.5, 1.0, 1.0]) * count as f32;
+        let depth = [single(map.weight((x, y))), single(map.g)];
+        let depths = columns * depth[1] + depth[0];
+        if !depths.simd_gt(f32x4::ZERO).all() {
+            return None;
+        }
+        let scales = 1.0 / (depths * depths);
+        let [(left, top), (right, bottom)] = warp.texels;
+        let mut widest = 1.0;
         let mut axis =
             |[per_x, per_y, offset]: [f64; 3], flat_radius: f64, (first, last): (i64, i64)| {
-                let positions = columns.map(|x| per_x * x + per_y * y + offset);
-                let radius = |at: usize| {
-                    if map.is_affine() {
-                        return flat_radius;
-                    }
-                    let texel = positions[at] / depths[at];
-                    let (dx, dy) = (per_x - texel * map.g, per_y - texel * map.h);
-                    (dx * dx + dy * dy).sqrt() / depths[at]
+                let position = [single(per_x * x + per_y * y + offset), single(per_x)];
+                let [start, middle, end, _] = if map.is_affine() {
+                    [single(flat_radius); 4]
+                } else {
+                    let positions = columns * position[1] + position[0];
+                    let dx = depths * single(per_x) - positions * single(map.g);
+                    let dy = depths * single(per_y) - positions * single(map.h);
+                    ((dx * dx + dy * dy).sqrt() * scales).to_array()
                 };
-                let [left, middle, right] = [0, 1, 2].map(radius);
-                let is_linear = (middle - (left + right) / 2.0).abs() <= MAX_RADIUS_ERROR;
-                widest = widest.max(left).max(right);
+                let is_linear = (middle - (start + end) / 2.0).abs() <= MAX_RADIUS_ERROR;
+                widest = max(max(start, end), widest);
                 let limits = (i32::try_from(first).ok()?, i32::try_from(last).ok()?);
                 // The longest load has to fit.
                 (is_linear && last - first >= 3).then_some(Axis {
-                    position: [single(positions[0]), single(per_x)],
-                    radius: [single(left), single((right - left) / count as f64)],
+                    position,
+                    radius: [start, (end - start) / count as f32],
                     limits,
                 })
             };
-        let [(left, top), (right, bottom)] = warp.texels;
         let axes = [
             axis([map.a, map.c, map.e], warp.radius.0, (left, right))?,
             axis([map.b, map.d, map.f], warp.radius.1, (top, bottom))?,
         ];
-        (widest <= Warp::MAX_NARROW_RADIUS).then_some(Self {
+        let ahead = |per_y: f64| isize::from((PREFETCH_ROWS * single(per_y) / depth[0]) as i16);
+        (f64::from(widest) <= Warp::MAX_NARROW_RADIUS).then_some(Self {
             axes,
-            depth: [single(depths[0]), single(map.g)],
-            width: 2.0 * (widest - SLACK),
-            ahead: [map.c, map.d]
-                .map(|per_y| (PREFETCH_ROWS * per_y / depths[0]) as i16)
-                .map(isize::from),
+            depth,
+            width: 2.0 * (f64::from(widest) - SLACK),
+            ahead: [ahead(map.c), ahead(map.d)],
         })
     }
 
