@@ -6,6 +6,7 @@ mod blocks;
 mod blurs;
 mod caption_box;
 mod chromium;
+mod fills;
 mod frames;
 mod frosted;
 mod keyframed;
