@@ -6,6 +6,7 @@ mod css;
 #[cfg(test)]
 mod exports;
 mod fixed_strokes;
+mod flat;
 mod inline;
 mod languages;
 mod normalize;
@@ -146,7 +147,12 @@ impl Svg {
         cost::check(&self.tree, transform, (width, height))?;
         let mut pixels = Pixmap::new(width, height)
             .ok_or_else(|| RenderError::Picture("the SVG has no size".to_owned()))?;
-        resvg::render(&self.tree, transform, &mut pixels.as_mut());
+        let is_window = right - left < 1.0 || bottom - top < 1.0;
+        if is_window && flat::is_flat(self.tree.root()) {
+            flat::draw(self.tree.root(), transform, &mut pixels);
+        } else {
+            resvg::render(&self.tree, transform, &mut pixels.as_mut());
+        }
         Ok(rgba_frame(width, height, pixels.take()))
     }
 }
