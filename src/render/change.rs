@@ -106,6 +106,7 @@ pub(super) fn compile(
         opacity,
         blend: change.blend.mode,
         backdrop: None,
+        is_moving: false,
     })
 }
 

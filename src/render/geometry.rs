@@ -159,6 +159,14 @@ impl Placement {
         (reach(self.density.0), reach(self.density.1))
     }
 
+    /// The widest reach of its filter, in texels. `None`: it extends to the horizon.
+    pub(crate) fn max_radius(&self) -> Option<f64> {
+        self.corners?.iter().try_fold(1.0_f64, |widest, (x, y)| {
+            let (across, down) = self.at(*x, *y)?.radius;
+            Some(widest.max(across).max(down))
+        })
+    }
+
     /// Whether the layer is turned out of the canvas's plane.
     #[must_use]
     pub fn is_tilted(&self) -> bool {

@@ -42,9 +42,16 @@ pub struct Draw {
     pub blend: Mode,
     /// A filter of the canvas within `bounds` and of this draw alone. Its output replaces the canvas.
     pub backdrop: Option<Filter>,
+    /// Whether it is away from its place of rest, for which its stages are drawn. The next frame may then have the same.
+    pub is_moving: bool,
 }
 
 impl Draw {
+    /// Whether its last stage is on the canvas's pixels, and not just passing them.
+    pub(crate) fn rests_on_pixels(&self) -> bool {
+        self.placement.exact && !self.is_moving
+    }
+
     /// Whether its result depends on the colours below it, beyond source-over.
     pub(crate) fn reads_canvas(&self) -> bool {
         self.blend != Mode::Normal || self.backdrop.is_some()
@@ -124,5 +131,6 @@ pub(super) fn draw(
         opacity: layer.opacity.min(1.0),
         blend: layer.blend.mode,
         backdrop: layer.backdrop.as_ref().map(Backdrop::filter),
+        is_moving: layer.rest.is_some(),
     })
 }

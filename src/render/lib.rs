@@ -79,6 +79,10 @@ pub struct Picture {
     pub shape: Option<Arc<Shape>>,
     /// Replaces the layer's `part` if `frame` is a window of the source. It may extend beyond the frame.
     pub crop: Option<Rect>,
+    /// Whether it is an SVG, which is rasterised for the size at which it is seen.
+    pub is_vector: bool,
+    /// The straight RGB of all its pixels from 0 to 1, if they are known to differ only in alpha.
+    pub color: Option<[f64; 3]>,
 }
 
 /// A part of a picture that can move by itself.
@@ -127,6 +131,8 @@ impl Picture {
             nested: None,
             shape: None,
             crop: None,
+            is_vector: false,
+            color: None,
         }
     }
 

@@ -1,6 +1,7 @@
 //! Pictures that are worked on before they are placed: how large they are drawn by themselves, and what is done to them
 //! there. Pure.
 
+mod caster;
 mod crop;
 mod distortion;
 
@@ -10,7 +11,10 @@ use shaders::programs::frame::{Border, Shadow};
 use shaders::programs::ramp::Mask;
 use shaders::raster::Pass;
 
+pub(crate) use self::caster::caster;
+use self::caster::to_rect;
 pub(crate) use self::crop::crop_to_canvas;
+use super::change::covering;
 use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture, PixelRect};
@@ -79,14 +83,18 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
                 layer.detail,
             ))?;
         }
-        let size = match layer.content {
-            Content::Text { .. } | Content::Shape => bench.texels,
-            Content::Video { .. } | Content::Still { .. } | Content::Scene { .. } => {
-                let side = |length: f64| pixels((length * layer.detail).ceil());
-                (side(shown.width), side(shown.height))
-            }
-        };
-        bench.stage(shown, size, layer.passes.clone())?;
+        if picture.is_vector && layer.passes.iter().all(Pass::maps_colors) {
+            bench.stage_texels(shown, layer.passes.clone())?;
+        } else {
+            let size = match layer.content {
+                Content::Text { .. } | Content::Shape => bench.texels,
+                Content::Video { .. } | Content::Still { .. } | Content::Scene { .. } => {
+                    let side = |length: f64| pixels((length * layer.detail).ceil());
+                    (side(shown.width), side(shown.height))
+                }
+            };
+            bench.stage(shown, size, layer.passes.clone())?;
+        }
     }
     if layer.camera != Camera::STILL {
         bench.area = layer.camera.sees(bench.area, layer.size);
@@ -229,6 +237,42 @@ impl Bench {
             opacity: 1.0,
         };
         self.finish(region, size, vec![instance], passes);
+        Some(())
+    }
+
+    /// Like [`Self::stage`], on the picture's own texels, so that it is not resampled.
+    fn stage_texels(&mut self, region: Rect, passes: Vec<Pass>) -> Option<()> {
+        let all = PixelRect::sized(self.texels.0, self.texels.1);
+        let whole = to_rect(all);
+        let part = self.layer.part;
+        let across = whole.width * part.width / self.area.width;
+        let down = whole.height * part.height / self.area.height;
+        let texels = Rect {
+            x: whole.width * part.x + (region.x - self.area.x) * across,
+            y: whole.height * part.y + (region.y - self.area.y) * down,
+            width: region.width * across,
+            height: region.height * down,
+        };
+        let window = covering(&texels, all)?;
+        let size = (window.width, window.height);
+        let window = to_rect(window);
+        let quad = Quad {
+            transform: into_region(window, size),
+            part: Rect::UNIT,
+            area: whole,
+            drawn: whole,
+        };
+        let instance = Instance {
+            placement: quad.place(self.texels)?,
+            opacity: 1.0,
+        };
+        self.finish(region, size, vec![instance], passes);
+        self.layer.part = Rect {
+            x: (texels.x - window.x) / window.width,
+            y: (texels.y - window.y) / window.height,
+            width: texels.width / window.width,
+            height: texels.height / window.height,
+        };
         Some(())
     }
 

@@ -2,6 +2,7 @@
 //! Samples under alpha 0 stay byte-identical.
 
 mod canvas;
+mod monochrome;
 mod nv12;
 mod seams;
 mod sparse;

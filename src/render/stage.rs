@@ -2,6 +2,7 @@
 //! placement and draws no canvas.
 
 mod shapes;
+mod solid;
 mod still_cache;
 mod stills;
 mod vector;
@@ -174,7 +175,13 @@ impl Stage {
             Content::Video { frame, .. } => Picture::new(id(&content), video(frame)?, layer.area),
             Content::Still { source } => self.still(scene, layer, source)?,
             Content::Scene { .. } => Picture::new(id(&content), video(0)?, layer.area),
-            Content::Shape => self.shapes.picture(scene, layer)?,
+            Content::Shape => match solid::card(layer) {
+                Some(card) => card,
+                None => Picture {
+                    color: solid::color(layer),
+                    ..self.shapes.picture(scene, layer)?
+                },
+            },
             Content::Text { text } => self.text(scene, layer, text)?,
         })
     }
@@ -208,7 +215,8 @@ impl Stage {
         source: Digest,
     ) -> Result<Picture, RenderError> {
         let file = self.file(source)?.to_owned();
-        let (form, window) = if self.vectors.contains(&source) {
+        let is_vector = self.vectors.contains(&source);
+        let (form, window) = if is_vector {
             let (mut form, window) = vector::raster(scene, layer, self.max_pixels);
             if self.stills.needs_viewport(source, &file, &self.text)? {
                 let (area, part) = (layer.area, layer.part);
@@ -239,7 +247,10 @@ impl Stage {
             frame.height,
             viewport,
         ));
-        let picture = Picture::new(id, frame, layer.area);
+        let picture = Picture {
+            is_vector,
+            ..Picture::new(id, frame, layer.area)
+        };
         Ok(match &window {
             Some(window) => picture.with_window(window),
             None => picture,

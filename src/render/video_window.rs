@@ -6,8 +6,9 @@ use framelane_media::{Frame, PixelFormat, Window, WindowAxis};
 use framelane_model::scene::{Content, Layer, Rect, Scene};
 
 use crate::geometry::Placement;
+use crate::offscreen::{self, Offscreen};
 use crate::pixels::whole;
-use crate::{Picture, offscreen, shown_size};
+use crate::{Picture, PixelRect, shown_size};
 
 /// The side of the frame that is placed instead of the video. It is large because placements snap to whole texels.
 const STAND_IN: u32 = 1 << 16;
@@ -31,7 +32,8 @@ pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Op
     }
     let shown = shown_size(layer)?;
     let reduction = (f64::from(source_size.0) / shown.0).min(f64::from(source_size.1) / shown.1);
-    let (placement, target) = first_placement(layer, (scene.width, scene.height))?;
+    let (stages, on_canvas) = stand_in_stages(layer)?;
+    let (placement, target) = first_placement(&stages, on_canvas, (scene.width, scene.height))?;
     if placement.is_upright() && reduction < SMALL_LAYER {
         return upright_window(layer, &placement, target);
     }
@@ -45,21 +47,35 @@ pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Op
 /// The visible part of a layer's source, in the pixels of its first target on a `canvas`. `None`: it is not upright there, or
 /// is invisible.
 pub(crate) fn target_window(layer: &Layer, canvas: (u32, u32)) -> Option<Window> {
-    let (placement, target) = first_placement(layer, canvas)?;
+    let (mut stages, mut on_canvas) = stand_in_stages(layer)?;
+    offscreen::crop_to_canvas(
+        &mut stages,
+        &mut on_canvas,
+        PixelRect::sized(canvas.0, canvas.1),
+    );
+    let (placement, target) = first_placement(&stages, on_canvas, canvas)?;
     placement
         .is_upright()
         .then(|| upright_window(layer, &placement, target))?
 }
 
-/// The placement of the stand-in on the first target, and that target's size.
-fn first_placement(layer: &Layer, canvas: (u32, u32)) -> Option<(Placement, (u32, u32))> {
+/// [`offscreen::stages`] of the stand-in.
+fn stand_in_stages(layer: &Layer) -> Option<(Vec<Offscreen>, Placement)> {
     let stand_in = Frame {
         width: STAND_IN,
         height: STAND_IN,
         format: PixelFormat::Rgba,
         planes: Vec::new(),
     };
-    let (stages, on_canvas) = offscreen::stages(layer, &Picture::new(0, stand_in, layer.area))?;
+    offscreen::stages(layer, &Picture::new(0, stand_in, layer.area))
+}
+
+/// The placement of a picture on its first target, and that target's size.
+fn first_placement(
+    stages: &[Offscreen],
+    on_canvas: Placement,
+    canvas: (u32, u32),
+) -> Option<(Placement, (u32, u32))> {
     Some(match stages.first() {
         Some(stage) => (
             stage.instances.first()?.placement.clone(),

@@ -16,7 +16,7 @@ pub(crate) use rows::{RowCache, map_rgb, multiply};
 
 use std::sync::Arc;
 
-use crate::programs::frame::Shadow;
+use crate::programs::frame::{Matte, Shadow};
 use crate::programs::table::Table;
 use crate::programs::{blur, cells, grade, lens, table, trail};
 use crate::raster::Pass;
@@ -29,8 +29,8 @@ pub trait PassInputs {
     /// One of the layer's earlier frames, 0 being the newest, after `passes` and [`Rows::zoomed`].
     fn history(&mut self, age: usize, passes: &[Pass], zoom: f64) -> Option<Rows>;
 
-    /// [`Shadow::matte`] of the pass's input.
-    fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Vec<f32>>;
+    /// The matte of the pass's input.
+    fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Matte>;
 }
 
 impl Pass {

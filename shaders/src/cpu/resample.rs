@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::simd::single;
 use super::{Channel, RowCache, Rows};
+use crate::homography::Homography;
 use crate::simd;
 
 /// Outputs that the horizontal filter computes together.
@@ -234,6 +235,14 @@ impl Rows {
                 .resample(copy(size.0), vertical);
         }
         self.filter(&horizontal, columns, vertical)
+    }
+
+    /// An image of `size`, whose pixels `to_sample` maps into this one without rotation or reduction. Edges repeat.
+    pub(crate) fn bilinear(self, to_sample: &Homography, size: (usize, usize)) -> Self {
+        let (x, y) = to_sample.apply((0.5, 0.5));
+        let horizontal = Axis::tent(size.0, (x, to_sample.a), 1.0, Axis::all(self.width));
+        let vertical = Axis::tent(size.1, (y, to_sample.d), 1.0, Axis::all(self.height));
+        self.resample(horizontal, vertical)
     }
 
     /// Filters `columns` vertically, then horizontally.

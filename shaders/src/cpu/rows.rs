@@ -127,6 +127,17 @@ impl Rows {
         }
     }
 
+    /// Its alpha as a single channel.
+    #[must_use]
+    pub fn alpha(self) -> Self {
+        let mut rows = self.with_alpha();
+        let mut color = rows.buffer();
+        Self::new(rows.size(), 1, move |y, row| {
+            rows.read(y, &mut color);
+            row[0].copy_from_slice(&color[3]);
+        })
+    }
+
     /// Multiplies every channel by a factor per column and a factor per row.
     #[must_use]
     pub fn scaled(self, columns: Vec<f32>, rows: Vec<f32>) -> Self {

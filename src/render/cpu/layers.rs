@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use shaders::cpu::simd::single;
 use shaders::cpu::{PassInputs, Rows};
-use shaders::programs::frame::Shadow;
+use shaders::programs::frame::{Matte, Shadow};
 use shaders::programs::table::Table;
 use shaders::raster::Pass;
 
@@ -133,6 +133,14 @@ impl CpuCompositor {
         Image::Lazy(self.stage(picture, before, stage, &stage.passes))
     }
 
+    /// All rows of the picture after `stages`.
+    pub(crate) fn rows_after(&mut self, picture: &Picture, stages: &[Offscreen]) -> Rows {
+        match self.image(picture, stages) {
+            Image::Stored(bitmap) => bitmap.all_rows(),
+            Image::Lazy(rows) => rows,
+        }
+    }
+
     /// Whether the picture has no transparency after `stages`.
     pub(crate) fn is_opaque_after(&mut self, picture: &Picture, stages: &[Offscreen]) -> bool {
         match self.image(picture, stages) {
@@ -142,7 +150,7 @@ impl CpuCompositor {
     }
 
     /// Places the result of the stages `before` in `stage`, and applies `passes`.
-    fn stage(
+    pub(super) fn stage(
         &mut self,
         picture: &Picture,
         before: &[Offscreen],
@@ -225,48 +233,8 @@ impl PassInputs for Inputs<'_> {
         Some(self.compositor.stage(&earlier, self.before, &stage, passes))
     }
 
-    fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Vec<f32>> {
-        let mut stages = self.before.to_vec();
-        // Effects that keep an opaque video opaque do not change its shadow.
-        if let Some(first) = stages.first_mut()
-            && is_opaque(&self.picture.frame)
-            && first.is_filled()
-            && first.passes.iter().all(Pass::preserves_opacity)
-        {
-            first.passes.clear();
-        }
-        stages.push(Offscreen {
-            passes: [self.applied, &[Pass::Shadow(*shadow)]].concat(),
-            ..self.stage.clone()
-        });
-        // Every frame of an opaque video casts the same shadow.
-        let is_geometric = is_opaque(&self.picture.frame)
-            && stages
-                .iter()
-                .flat_map(|stage| &stage.passes)
-                .all(Pass::alpha_ignores_color);
-        // So does an opaque photo, however it pans and zooms in its box.
-        if let Some([only]) = stages.last_mut().map(|stage| &mut stage.instances[..])
-            && only.placement.is_upright()
-            && self.applied.iter().all(Pass::alpha_ignores_color)
-            && self.compositor.is_opaque_after(self.picture, self.before)
-        {
-            only.placement = only.placement.of_one_texel();
-        }
-        let key = (
-            (!is_geometric).then(|| PictureKey::of(self.picture)),
-            stages,
-        );
-        self.compositor.shadows.get(&key).unwrap_or_else(|| {
-            let matte = shadow.matte(self.compositor.stage(
-                self.picture,
-                self.before,
-                self.stage,
-                self.applied,
-            ));
-            self.compositor
-                .shadows
-                .insert(key, size_of_val(&matte[..]), Arc::new(matte))
-        })
+    fn shadow_matte(&mut self, shadow: &Shadow) -> Arc<Matte> {
+        self.compositor
+            .shadow_matte(self.picture, self.before, self.stage, self.applied, shadow)
     }
 }

@@ -1,5 +1,6 @@
 //! The CPU backend: runs a graph as chains of vectorised row kernels from [`shaders::cpu`].
 
+mod alpha;
 mod bytes;
 pub(crate) mod frames;
 mod layers;
@@ -17,6 +18,7 @@ use shaders::cpu::simd::single;
 use shaders::filter::Filter;
 use shaders::programs::blend::Mode;
 use shaders::programs::composite::cpu::{pack, unpack};
+use shaders::programs::frame::Matte;
 
 use crate::cache::{FrameCache, PictureKey};
 use crate::graph::Draw;
@@ -34,7 +36,7 @@ type ShadowKey = (Option<PictureKey>, Vec<Offscreen>);
 pub struct CpuCompositor {
     /// Stills and text after the given stages.
     bitmaps: FrameCache<(PictureKey, Vec<Offscreen>), Bitmap>,
-    shadows: FrameCache<ShadowKey, Arc<Vec<f32>>>,
+    shadows: FrameCache<ShadowKey, Arc<Matte>>,
     shortcuts: bool,
 }
 
@@ -47,7 +49,7 @@ impl CpuCompositor {
     pub fn new(memory: u64) -> Self {
         Self {
             bitmaps: FrameCache::new(memory / 2),
-            shadows: FrameCache::new(memory / 2),
+            shadows: FrameCache::new(memory / 4),
             shortcuts: false,
         }
     }

@@ -163,17 +163,12 @@ impl Offscreen {
         })
     }
 
-    fn crop(&mut self, window: PixelRect) {
+    pub(super) fn crop(&mut self, window: PixelRect) {
         let [x, y] = [window.x, window.y].map(f64::from);
         self.width = window.width;
         self.height = window.height;
         for instance in &mut self.instances {
-            let placement = &mut instance.placement;
-            placement.to_texel = translation(x, y).then(&placement.to_texel);
-            placement.to_region = translation(x, y).then(&placement.to_region);
-            for corner in placement.corners.iter_mut().flatten() {
-                *corner = (corner.0 - x, corner.1 - y);
-            }
+            instance.placement = instance.placement.translated(-x, -y);
         }
         for pass in &mut self.passes {
             let edges = match pass {
@@ -188,6 +183,19 @@ impl Offscreen {
 }
 
 impl Placement {
+    /// The same, moved by whole pixels of its target.
+    pub(super) fn translated(&self, dx: f64, dy: f64) -> Self {
+        let back = translation(-dx, -dy);
+        Self {
+            to_texel: back.then(&self.to_texel),
+            to_region: back.then(&self.to_region),
+            corners: self
+                .corners
+                .map(|corners| corners.map(|(x, y)| (x + dx, y + dy))),
+            ..*self
+        }
+    }
+
     /// Reads from a source that has only this `window` left.
     fn crop_source(&mut self, window: PixelRect) {
         let [x, y] = [window.x, window.y].map(f64::from);

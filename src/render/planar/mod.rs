@@ -8,9 +8,15 @@ mod base;
 mod flatten;
 mod framed;
 mod masked;
+mod monochrome;
 mod nv12;
 mod photo;
 mod routing;
+mod shadow;
+mod slide;
+mod splice;
+#[cfg(test)]
+mod stage_tests;
 #[cfg(test)]
 mod tests;
 mod video;
@@ -41,6 +47,7 @@ pub struct PlanarCompositor {
     cpu: CpuCompositor,
     overlays: FrameCache<Key, Overlay>,
     photos: photo::Photos,
+    slides: slide::Slides,
     /// Nested scenes, and NV12 frames as I420, by picture ID.
     flattened: BTreeMap<u64, Frame>,
 }
@@ -53,6 +60,7 @@ impl PlanarCompositor {
             cpu: CpuCompositor::new(memory / 2).with_shortcuts(),
             overlays: FrameCache::new(memory / 8 * 3),
             photos: FrameCache::new(memory / 8),
+            slides: FrameCache::new(memory / 8),
             flattened: BTreeMap::new(),
         }
     }
@@ -76,6 +84,7 @@ impl PlanarCompositor {
     pub fn end_frame(&mut self, pictures: &[Picture]) {
         self.overlays.end_frame();
         self.photos.end_frame();
+        self.slides.end_frame();
         self.cpu.end_frame();
         let ids = crate::nested::all_ids(pictures);
         self.flattened.retain(|id, _| ids.contains(id));
@@ -106,6 +115,9 @@ impl PlanarCompositor {
     ) -> Result<Option<(Path, Frame)>, RenderError> {
         if graph.region != graph.region.even() {
             return Ok(None);
+        }
+        if let Some((graph, pictures)) = splice::spliced(graph, pictures) {
+            return self.draw_nested(&graph, &pictures);
         }
         let pictures = &*self.flatten(graph, pictures)?;
         cpu::check(graph, pictures)?;
@@ -199,12 +211,29 @@ impl PlanarCompositor {
                 masked.into()
             } else if let Some(framed) = this.framed_overlay(draw, pictures, canvas) {
                 framed.into()
+            } else if let Some(staged) = this.staged_overlay(draw, pictures, canvas) {
+                staged.into()
             } else if let Some(frame) = this.reduced_photo(draw, pictures) {
                 video::overlay(draw, &frame, YuvColor::OUTPUT).into()
             } else {
                 this.graphic_overlay(draw, pictures, canvas)
             }
         })
+    }
+
+    /// The overlay of a `draw` whose stages need not be resampled and converted as RGBA. `None`: they do.
+    fn staged_overlay(
+        &mut self,
+        draw: &Draw,
+        pictures: &[Picture],
+        canvas: PixelRect,
+    ) -> Option<PreparedOverlay> {
+        if draw.spans.is_some() {
+            return None;
+        }
+        self.slide_overlay(draw, pictures, canvas)
+            .or_else(|| self.shadowed_overlay(draw, pictures, canvas))
+            .or_else(|| self.monochrome_overlay(draw, pictures, canvas))
     }
 
     /// The overlay of a `draw` whose pixels are RGB.

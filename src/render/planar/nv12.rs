@@ -3,7 +3,7 @@
 use framelane_media::Frame;
 use framelane_model::timeline::YuvColor;
 
-use super::{PlanarCompositor, dissolve, video};
+use super::{PlanarCompositor, dissolve, splice, video};
 use crate::graph::Draw;
 use crate::overlay::Canvas;
 use crate::path::Path;
@@ -20,6 +20,9 @@ impl PlanarCompositor {
         graph: &Graph,
         pictures: &[Picture],
     ) -> Result<Option<(Path, Frame)>, RenderError> {
+        if let Some((graph, pictures)) = splice::spliced(graph, pictures) {
+            return self.draw_over_nv12(&graph, &pictures);
+        }
         let mut draws = graph.visible(pictures);
         let Some(base) = draws
             .next()

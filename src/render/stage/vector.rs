@@ -1,7 +1,10 @@
 //! Chooses the part of an SVG that is rasterised, and its size. Both depend on the layer and the canvas alone.
 
+use std::borrow::Cow;
+
 use framelane_media::Window;
 use framelane_model::scene::{Homography, Layer, Scene};
+use shaders::raster::Pass;
 
 use super::still_cache::Form;
 use super::window;
@@ -25,6 +28,12 @@ pub(super) fn raster(scene: &Scene, layer: &Layer, max_pixels: u64) -> (Form, Op
     if layer.removes_background {
         return (Form::Vector(layer.whole_size(max_pixels)), None);
     }
+    // Colours are mapped on the raster itself. One that changes in every frame anyway may then have the canvas's pixels.
+    let mut layer = Cow::Borrowed(layer);
+    if layer.is_resizing && layer.passes.iter().all(Pass::maps_colors) {
+        layer.to_mut().passes.clear();
+    }
+    let layer = &*layer;
     let Some(mut window) = target_window(layer, canvas).or_else(|| flat_window(scene, layer))
     else {
         // Nothing of it is visible.

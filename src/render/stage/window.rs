@@ -11,6 +11,8 @@ const MAX_SIDE: f64 = 16_000.0;
 const MAX_PIXELS: f64 = 8192.0 * 8192.0;
 /// How far outlines, glow and animated words can reach beyond a text's lines, in em.
 const MAX_OVERHANG: f64 = 12.0;
+/// The reach of a shadow is rounded up to a multiple of this, so that frames share a raster while the shadow changes.
+const REACH_STEP: f64 = 32.0;
 
 /// A range along x and one along y, in box coordinates.
 type Ranges = [(f64, f64); 2];
@@ -91,12 +93,8 @@ pub(super) fn visible(scene: &Scene, layer: &Layer) -> Option<Ranges> {
         return None;
     }
     let corners = corners.map(|corner| to_box.apply(corner));
-    let reach = layer
-        .decoration
-        .as_ref()
-        .map_or(0.0, Decoration::reach)
-        .ceil()
-        + 2.0;
+    let reach = layer.decoration.as_ref().map_or(0.0, Decoration::reach);
+    let reach = (reach / REACH_STEP).ceil() * REACH_STEP + 2.0;
     Some(
         [corners.map(|(x, _)| x), corners.map(|(_, y)| y)].map(|[a, b, c, d]| {
             (

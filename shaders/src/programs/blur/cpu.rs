@@ -10,45 +10,49 @@ use crate::simd;
 const REDUCED_SIGMA: f64 = 3.0;
 /// Variance that the tents of reduction and enlargement add, in reduced pixels.
 const RESAMPLING_VARIANCE: f64 = 1.0 / 3.0;
+/// The samples of a reduced image before its first pixel. The outermost ones hold the true edge for the blur to repeat.
+pub(crate) const REDUCED_MARGIN: f64 = 1.5;
 
 impl Rows {
     /// A Gaussian blur with a standard deviation of `sigma` pixels. Edges repeat.
     #[must_use]
     pub fn blur(self, sigma: f64) -> Self {
+        let size = self.size();
+        let (blurred, factor) = self.blur_reduced(sigma);
+        let Some(factor) = factor else {
+            return blurred;
+        };
+        let enlarge = |length: usize, reduced: usize| {
+            let line = (REDUCED_MARGIN + 0.5 / factor, 1.0 / factor);
+            Axis::tent(length, line, 1.0, Axis::all(reduced))
+        };
+        let horizontal = enlarge(size.0, blurred.width);
+        let vertical = enlarge(size.1, blurred.height);
+        blurred.resample(horizontal, vertical)
+    }
+
+    /// [`Rows::blur`] before it is enlarged again, and the factor by which it is reduced, if it is.
+    pub(crate) fn blur_reduced(self, sigma: f64) -> (Self, Option<f64>) {
         if sigma < WEAKEST {
-            return self;
+            return (self, None);
         }
         let factor = (sigma / REDUCED_SIGMA).floor();
         if factor < 2.0 {
-            return gaussian(self, sigma, |_, _| {});
+            return (gaussian(self, sigma, |_, _| {}), None);
         }
-        // The outermost reduced samples are outside the image, so they hold the true edge for the blur to repeat.
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             reason = "a small positive integer"
         )]
-        let reduced = |length: usize| length.div_ceil(factor as usize) + 3;
         let reduce = |length: usize| {
-            Axis::tent(
-                reduced(length),
-                (-factor, factor),
-                factor,
-                Axis::all(length),
-            )
-        };
-        let enlarge = |length: usize| {
-            Axis::tent(
-                length,
-                (1.5 + 0.5 / factor, 1.0 / factor),
-                1.0,
-                Axis::all(reduced(length)),
-            )
+            let count = length.div_ceil(factor as usize) + 3;
+            Axis::tent(count, (-factor, factor), factor, Axis::all(length))
         };
         let (width, height) = self.size();
         let small = self.resample(reduce(width), reduce(height));
         let sigma = (sigma * sigma / (factor * factor) - RESAMPLING_VARIANCE).sqrt();
-        gaussian(small, sigma, |_, _| {}).resample(enlarge(width), enlarge(height))
+        (gaussian(small, sigma, |_, _| {}), Some(factor))
     }
 }
 

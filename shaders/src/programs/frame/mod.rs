@@ -2,8 +2,10 @@
 
 mod cpu;
 mod mask;
+mod matte;
 
 pub use mask::MaskShape;
+pub use matte::Matte;
 use serde::{Deserialize, Serialize};
 
 use super::part;

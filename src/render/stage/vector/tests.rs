@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use framelane_model::scene::Rect;
 use framelane_types::Digest;
+use shaders::programs::grade::Step;
 
 use super::super::stills::Stills;
 use super::*;
@@ -38,7 +39,11 @@ fn edge_error(layer: &Layer) -> f64 {
         .get((Digest([1; 32]), form), file.path(), &TEXT)
         .unwrap();
     assert!(still.frame.width.max(still.frame.height) <= 2 * SIDE);
-    let pictures = [Picture::new(1, still.frame, layer.area).with_window(&window.unwrap())];
+    let picture = Picture {
+        is_vector: true,
+        ..Picture::new(1, still.frame, layer.area)
+    };
+    let pictures = [picture.with_window(&window.unwrap())];
     let mut compositor = Backend::Cpu.open("auto", 1 << 28).unwrap();
     let frame = compositor
         .draw(&Graph::whole(&scene, &pictures), &pictures)
@@ -71,10 +76,19 @@ fn a_tiny_crop_is_sharp_wherever_its_layer_lies() {
         ..shift(90.0, -40.0)
     };
     let blurless = Layer {
-        passes: vec![shaders::raster::Pass::Blur { sigma: 0.0 }],
+        passes: vec![Pass::Blur { sigma: 0.0 }],
         ..cropped(Homography::IDENTITY)
     };
+    let only_red = Step::Between([0.0; 3], [1.0, 0.0, 0.0]);
+    let recoloured = |is_resizing: bool| Layer {
+        passes: vec![Pass::Grade(vec![only_red])],
+        is_resizing,
+        ..cropped(shift(-50.3, 20.6))
+    };
     for (layer, bound) in [
+        // Its colours are mapped in the pixels of the canvas.
+        (recoloured(true), 6.0),
+        (recoloured(false), 15.0),
         (cropped(Homography::IDENTITY), 6.0),
         (cropped(shift(-50.3, 20.6)), 6.0),
         (cropped(mirrored), 6.0),
@@ -110,4 +124,31 @@ fn a_growing_svg_shares_few_rasters_and_is_never_enlarged() {
     }
     sizes.dedup();
     assert_eq!(sizes.len(), 5);
+}
+
+#[test]
+fn the_raster_of_a_magnified_svg_with_passes_follows_the_canvas() {
+    let canvas = scene((1920, 1080), Vec::new());
+    let tint = Pass::Grade(vec![Step::Tint([1.0, 0.0, 0.0], 1.0)]);
+    for (pass, is_resizing, max_canvases) in [
+        (tint.clone(), true, 1),
+        (tint, false, 2),
+        (Pass::Blur { sigma: 9.0 }, true, 2),
+    ] {
+        let zoom = Homography {
+            a: 4.2,
+            d: 4.2,
+            ..shift(-3000.3, -1500.6)
+        };
+        let layer = Layer {
+            passes: vec![pass],
+            is_resizing,
+            detail: 4.2,
+            ..layer((1920.0, 1080.0), zoom)
+        };
+        let (Form::VectorWindow { size, .. }, _) = raster(&canvas, &layer, u64::MAX) else {
+            panic!("no window for {:?}", layer.passes);
+        };
+        assert!(size.0 * size.1 <= max_canvases * 1920 * 1080, "{size:?}");
+    }
 }

@@ -1,0 +1,75 @@
+//! A shadow that is drawn apart from its caster. Its small matte is enlarged straight into an overlay of one colour, and the
+//! caster is an overlay of its own, without the shadow's margin. They are merged before the layer fades, so the shadow
+//! never shows through its caster.
+
+use framelane_model::scene::Homography;
+use shaders::raster::Pass;
+
+use super::PlanarCompositor;
+use crate::graph::{Draw, Source};
+use crate::offscreen;
+use crate::overlay::PreparedOverlay;
+use crate::pixels::whole;
+use crate::{Picture, PixelRect, damage};
+
+/// The least sigma of a shadow that is resampled, in canvas pixels. A sharper one has to be resampled together with its
+/// caster's edge, and has little margin to save.
+const MIN_UPRIGHT_SIGMA: f64 = 6.0;
+/// The same for a rotated or tilted one, whose matte costs more to sample.
+const MIN_WARPED_SIGMA: f64 = 12.0;
+/// The samples of a warped matte per sigma. Interpolating between them errs by less than half a code.
+const SAMPLES_PER_SIGMA: f64 = 4.0;
+
+impl PlanarCompositor {
+    /// The overlay of `draw`. `None`: it does not qualify.
+    pub(super) fn shadowed_overlay(
+        &mut self,
+        draw: &Draw,
+        pictures: &[Picture],
+        canvas: PixelRect,
+    ) -> Option<PreparedOverlay> {
+        let Source::Picture(index) = draw.source else {
+            return None;
+        };
+        let (stage, before) = draw.stages.split_last()?;
+        let (Pass::Shadow(shadow), applied) = stage.passes.split_last()? else {
+            return None;
+        };
+        let sigma = shadow.sigma / draw.placement.max_radius()?;
+        let is_upright = draw.placement.is_upright();
+        let min_sigma = if is_upright {
+            MIN_UPRIGHT_SIGMA
+        } else {
+            MIN_WARPED_SIGMA
+        };
+        if sigma < min_sigma && !draw.rests_on_pixels() {
+            return None;
+        }
+        let matte = self
+            .cpu
+            .shadow_matte(&pictures[index], before, stage, applied, shadow);
+        let at = damage::grown(draw.bounds, canvas.width, canvas.height);
+        let to_canvas = Homography {
+            e: at.x.into(),
+            f: at.y.into(),
+            ..Homography::IDENTITY
+        };
+        let to_sample = to_canvas
+            .then(&draw.placement.to_texel)
+            .then(&matte.to_sample(shadow.offset));
+        let coverage = if is_upright {
+            matte.enlarged(&to_sample, at.size())
+        } else {
+            let pitch = u32::try_from(whole((sigma / SAMPLES_PER_SIGMA).floor())).ok()?;
+            matte.warped(to_sample, pitch, at.size())
+        };
+        let caster = offscreen::caster(draw, canvas)
+            .map(|caster| self.overlay(&caster, pictures, canvas).dense());
+        Some(PreparedOverlay::monochrome(
+            at,
+            shadow.color,
+            coverage,
+            caster.as_ref(),
+        ))
+    }
+}
