@@ -2,7 +2,6 @@
 //! Samples under alpha 0 stay byte-identical.
 
 mod canvas;
-mod monochrome;
 mod nv12;
 mod seams;
 mod sparse;
@@ -22,7 +21,7 @@ use shaders::programs::planes::cpu::{
 
 pub(crate) use self::canvas::Canvas;
 pub(crate) use self::sparse::SparseOverlay;
-pub(crate) use self::stencil::Paint;
+pub(crate) use self::stencil::Stencil;
 use super::PixelRect;
 use super::pixels::{index, row};
 
@@ -31,6 +30,7 @@ use super::pixels::{index, row};
 pub(crate) enum Overlay {
     Dense(PreparedOverlay),
     Sparse(Arc<SparseOverlay>),
+    Stencil(Stencil),
 }
 
 impl From<PreparedOverlay> for Overlay {
@@ -59,6 +59,7 @@ impl Overlay {
         match self {
             Self::Dense(overlay) => overlay,
             Self::Sparse(overlay) => overlay.dense(),
+            Self::Stencil(stencil) => stencil.under(None),
         }
     }
 
@@ -67,6 +68,7 @@ impl Overlay {
         match self {
             Self::Dense(overlay) => overlay.bytes(),
             Self::Sparse(overlay) => overlay.bytes(),
+            Self::Stencil(stencil) => stencil.bytes(),
         }
     }
 
@@ -75,6 +77,7 @@ impl Overlay {
         match self {
             Self::Dense(overlay) => overlay.bytes(),
             Self::Sparse(overlay) => overlay.blended_bytes(),
+            Self::Stencil(stencil) => 2 * stencil.bytes(),
         }
     }
 
@@ -82,6 +85,7 @@ impl Overlay {
         match self {
             Self::Dense(overlay) => overlay.at,
             Self::Sparse(overlay) => overlay.at,
+            Self::Stencil(stencil) => stencil.at,
         }
     }
 
@@ -89,6 +93,7 @@ impl Overlay {
         match self {
             Self::Dense(overlay) => !overlay.alpha.is_empty(),
             Self::Sparse(overlay) => overlay.has_alpha,
+            Self::Stencil(_) => true,
         }
     }
 
@@ -97,6 +102,7 @@ impl Overlay {
         let overlay = match self {
             Self::Dense(overlay) => overlay,
             Self::Sparse(overlay) => return overlay.quad(left, top),
+            Self::Stencil(stencil) => return stencil.quad(left, top),
         };
         let chroma = |plane: &Plane| plane.data[top / 2 * plane.stride + left / 2];
         let alpha = &overlay.alpha[0];

@@ -27,9 +27,10 @@ fn a_shape_that_turns_and_grows_has_the_edges_of_its_geometry() {
         (json!({"shape": "ellipse"}), |x, y| {
             (x / 30.0).hypot(y / 20.0) <= 1.0
         }),
-        (json!({"shape": "rectangle", "border_radius": 10}), |x, y| {
-            rounded_box(x, y, 0.0)
-        }),
+        (
+            json!({"shape": "rectangle", "border_radius": 10}),
+            |x, y| rounded_box(x, y, 0.0),
+        ),
         (
             json!({"shape": "rectangle", "border_radius": 10, "fill": "none", "border_width": 3, "border_color": "white"}),
             |x, y| rounded_box(x, y, 0.0) && !rounded_box(x, y, 3.0),

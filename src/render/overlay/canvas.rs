@@ -1,16 +1,14 @@
 //! The frame that overlays are blended into.
 
-use std::ops::Range;
-
 use framelane_media::{Frame, PixelFormat, PlaneBuffer};
 use framelane_model::timeline::YuvColor;
 use shaders::cpu::simd::to_code;
 use shaders::programs::planes::cpu::RGB_TO_BT709;
 
 use super::seams::Seams;
-use super::{Overlay, Paint, PreparedOverlay, in_plane, nv12};
+use super::{Overlay, PreparedOverlay, in_plane, nv12};
+use crate::PixelRect;
 use crate::pixels::index;
-use crate::{PixelRect, damage};
 
 /// A frame that overlays are blended into. It copies on write, so an opaque full-frame overlay costs nothing.
 pub(crate) struct Canvas {
@@ -76,6 +74,7 @@ impl Canvas {
             match overlay {
                 Overlay::Dense(overlay) => overlay.blend_into(&mut planes, opacity),
                 Overlay::Sparse(overlay) => overlay.blend_into(&mut planes, opacity),
+                Overlay::Stencil(stencil) => stencil.blend_into(&mut planes, opacity),
             }
             if planes.len() > 1 {
                 self.seams
@@ -83,22 +82,6 @@ impl Canvas {
             }
             self.content = Content::Owned(planes);
         }
-    }
-
-    /// Blends `paint` through a coverage into `rect`. `coverage` is called for each row of the canvas in `rect`, top to
-    /// bottom. It writes the pixels of a range of `rect`'s columns and returns that range; the others count as 0.
-    pub(crate) fn fill(
-        &mut self,
-        rect: PixelRect,
-        paint: &Paint,
-        opacity: f32,
-        coverage: impl FnMut(u32, &mut [u8]) -> Range<usize>,
-    ) {
-        let at = damage::grown(rect, self.rect.width, self.rect.height);
-        let mut planes = self.take_planes();
-        paint.blend_into(&mut planes, (rect, at), opacity, coverage);
-        self.seams.cover(at, self.rect);
-        self.content = Content::Owned(planes);
     }
 
     /// An independent canvas with the same content.

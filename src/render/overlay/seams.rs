@@ -75,12 +75,6 @@ impl Seams {
         self.evict(canvas);
     }
 
-    /// Notes that `rect` was painted over, so that the overlays below it no longer give its colour.
-    pub(super) fn cover(&mut self, rect: PixelRect, canvas: PixelRect) {
-        self.0.push_front((rect, None));
-        self.evict(canvas);
-    }
-
     fn evict(&mut self, canvas: PixelRect) {
         let area = |rect: PixelRect| index(rect.width) * index(rect.height);
         let mut total = 0;

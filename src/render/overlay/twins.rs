@@ -3,12 +3,12 @@
 use framelane_media::Frame;
 use framelane_model::timeline::YuvColor;
 use proptest::prelude::*;
+use shaders::cpu::Rows;
 use shaders::cpu::simd::with_baseline;
 
-use super::{Canvas, Overlay, Paint, PreparedOverlay, SparseOverlay};
+use super::{Canvas, Overlay, PreparedOverlay, SparseOverlay, Stencil};
 use crate::cpu::frames::Bitmap;
 use crate::cpu::place::stack;
-use crate::pixels::index;
 use crate::scanlines::Scanlines;
 use crate::scanlines::tests::{graphic, largest_difference};
 use crate::{PixelRect, damage, i420_frame, rgba_frame};
@@ -83,13 +83,17 @@ proptest! {
         });
         let tinted = rgba_frame(image.width, image.height, pixels.collect());
         let expected = painted(&base, |canvas| canvas.blend(&dense(&tinted, rect, at), 1.0));
-        let actual = painted(&base, |canvas| {
-            canvas.fill(rect, &Paint::solid(color), 1.0, |y, row| {
-                row.copy_from_slice(&alpha[index((y - rect.y) * rect.width)..][..row.len()]);
-                let first = row.iter().position(|alpha| *alpha > 0).unwrap_or(0);
-                first..row.iter().rposition(|alpha| *alpha > 0).map_or(0, |last| last + 1)
-            });
+        let (size, (left, top)) = (rect.size(), rect.offset_in(at));
+        let coverage = Rows::new(at.size(), 1, move |y, row| {
+            row[0].fill(0.0);
+            if let Some(alpha) = y.checked_sub(top).and_then(|y| alpha.chunks(size.0).nth(y)) {
+                for (out, alpha) in row[0][left..].iter_mut().zip(alpha) {
+                    *out = f32::from(*alpha) / 255.0;
+                }
+            }
         });
+        let stencil = Overlay::Stencil(Stencil::new(at, color.map(f64::from), coverage));
+        let actual = painted(&base, |canvas| canvas.blend(&stencil, 1.0));
         prop_assert!(largest_difference(&actual, &expected) <= 2);
     }
 }

@@ -6,7 +6,7 @@ use shaders::catalogue::MaskMode;
 use shaders::programs::frame::Border;
 use shaders::raster::Pass;
 
-use super::PlanarCompositor;
+use super::{Key, PlanarCompositor};
 use crate::geometry::Placement;
 use crate::graph::{Draw, Source};
 use crate::occlusion::is_opaque;
@@ -61,7 +61,12 @@ impl PlanarCompositor {
             ..draw.clone()
         };
         blank.stages[0].instances[0].placement = inner.of_one_texel();
-        let decoration = self.overlay(&blank, &solid(0), canvas).dense();
+        // In RGB, which rounds less often than a shadow that is drawn apart.
+        let black = solid(0);
+        let decoration = self.cached(Key::of_layer(&blank, &black, canvas), |this, graph| {
+            this.graphic_overlay(&graph.draws[0], &black, canvas)
+        });
+        let decoration = decoration.dense();
         blank.stages[0].passes = stage.passes.iter().filter_map(black_border).collect();
         // Left of the photo, the matte is empty instead of repeating its edge.
         blank.bounds = blank.bounds.cut(photo.bounds)?;

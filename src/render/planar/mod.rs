@@ -212,7 +212,7 @@ impl PlanarCompositor {
             } else if let Some(framed) = this.framed_overlay(draw, pictures, canvas) {
                 framed.into()
             } else if let Some(staged) = this.staged_overlay(draw, pictures, canvas) {
-                staged.into()
+                staged
             } else if let Some(frame) = this.reduced_photo(draw, pictures) {
                 video::overlay(draw, &frame, YuvColor::OUTPUT).into()
             } else {
@@ -227,7 +227,7 @@ impl PlanarCompositor {
         draw: &Draw,
         pictures: &[Picture],
         canvas: PixelRect,
-    ) -> Option<PreparedOverlay> {
+    ) -> Option<Overlay> {
         if draw.spans.is_some() {
             return None;
         }

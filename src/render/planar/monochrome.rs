@@ -7,7 +7,7 @@ use shaders::raster::Pass;
 
 use super::PlanarCompositor;
 use crate::graph::{Draw, Source};
-use crate::overlay::PreparedOverlay;
+use crate::overlay::{Overlay, Stencil};
 use crate::{Picture, PixelRect, damage};
 
 impl PlanarCompositor {
@@ -17,7 +17,7 @@ impl PlanarCompositor {
         draw: &Draw,
         pictures: &[Picture],
         canvas: PixelRect,
-    ) -> Option<PreparedOverlay> {
+    ) -> Option<Overlay> {
         let Source::Picture(index) = draw.source else {
             return None;
         };
@@ -30,7 +30,7 @@ impl PlanarCompositor {
         }
         let at = damage::grown(draw.bounds, canvas.width, canvas.height);
         let alpha = self.cpu.layer_alpha(draw, picture, at);
-        Some(PreparedOverlay::monochrome(at, [r, g, b, 1.0], alpha, None))
+        Some(Overlay::Stencil(Stencil::new(at, [r, g, b, 1.0], alpha)))
     }
 }
 

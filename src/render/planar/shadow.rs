@@ -8,7 +8,7 @@ use shaders::raster::Pass;
 use super::PlanarCompositor;
 use crate::graph::{Draw, Source};
 use crate::offscreen;
-use crate::overlay::PreparedOverlay;
+use crate::overlay::{Overlay, Stencil};
 use crate::pixels::whole;
 use crate::{Picture, PixelRect, damage};
 
@@ -27,7 +27,7 @@ impl PlanarCompositor {
         draw: &Draw,
         pictures: &[Picture],
         canvas: PixelRect,
-    ) -> Option<PreparedOverlay> {
+    ) -> Option<Overlay> {
         let Source::Picture(index) = draw.source else {
             return None;
         };
@@ -65,11 +65,7 @@ impl PlanarCompositor {
         };
         let caster = offscreen::caster(draw, canvas)
             .map(|caster| self.overlay(&caster, pictures, canvas).dense());
-        Some(PreparedOverlay::monochrome(
-            at,
-            shadow.color,
-            coverage,
-            caster.as_ref(),
-        ))
+        let stencil = Stencil::new(at, shadow.color, coverage);
+        Some(stencil.under(caster.as_ref()).into())
     }
 }

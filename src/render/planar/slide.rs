@@ -14,7 +14,7 @@ use crate::cache::{FrameCache, PictureKey};
 use crate::graph::{Draw, Source};
 use crate::occlusion::is_opaque;
 use crate::offscreen::Offscreen;
-use crate::overlay::PreparedOverlay;
+use crate::overlay::{Overlay, PreparedOverlay};
 use crate::pixels::{index, whole};
 use crate::{Picture, PixelRect, damage};
 
@@ -36,7 +36,7 @@ impl PlanarCompositor {
         draw: &Draw,
         pictures: &[Picture],
         canvas: PixelRect,
-    ) -> Option<PreparedOverlay> {
+    ) -> Option<Overlay> {
         let Source::Picture(index) = draw.source else {
             return None;
         };
@@ -78,11 +78,9 @@ impl PlanarCompositor {
         let [y, u, v, alpha] = &*source;
         let luma = |plane: &Plane| shifted(plane, columns, rows, at);
         let chroma = |plane: &Plane| subsampled(plane, columns, rows, at);
-        Some(PreparedOverlay::from_planes(
-            at,
-            [luma(y), chroma(u), chroma(v)],
-            Some([luma(alpha), chroma(alpha)]),
-        ))
+        let planes = [luma(y), chroma(u), chroma(v)];
+        let alpha = [luma(alpha), chroma(alpha)];
+        Some(PreparedOverlay::from_planes(at, planes, Some(alpha)).into())
     }
 }
 

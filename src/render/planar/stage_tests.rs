@@ -26,7 +26,7 @@ const PINK: Rgba = Rgba {
     a: 200,
 };
 
-type Shortcut = fn(&mut PlanarCompositor, &Draw, &[Picture], PixelRect) -> Option<PreparedOverlay>;
+type Shortcut = fn(&mut PlanarCompositor, &Draw, &[Picture], PixelRect) -> Option<Overlay>;
 
 /// 80×60 pixels of two ramps, with a transparent and a translucent hole.
 fn ramps(layer: &Layer) -> Picture {
