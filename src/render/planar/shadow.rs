@@ -7,7 +7,8 @@ use shaders::raster::Pass;
 
 use super::PlanarCompositor;
 use crate::graph::{Draw, Source};
-use crate::offscreen;
+use crate::occlusion::is_opaque;
+use crate::offscreen::{self, Offscreen};
 use crate::overlay::{Overlay, Stencil};
 use crate::pixels::whole;
 use crate::{Picture, PixelRect, damage};
@@ -17,6 +18,8 @@ use crate::{Picture, PixelRect, damage};
 const MIN_UPRIGHT_SIGMA: f64 = 6.0;
 /// The same for a rotated or tilted one, whose matte costs more to sample.
 const MIN_WARPED_SIGMA: f64 = 12.0;
+/// The pixels of a moving layer with its shadow per pixel without it, from which a smaller warp pays for the matte.
+const MIN_WARPED_RATIO: f64 = 1.25;
 /// The samples of a warped matte per sigma. Interpolating between them errs by less than half a code.
 const SAMPLES_PER_SIGMA: f64 = 4.0;
 
@@ -45,9 +48,19 @@ impl PlanarCompositor {
         if sigma < min_sigma && !draw.rests_on_pixels() {
             return None;
         }
+        let picture = &pictures[index];
+        let caster = offscreen::caster(draw, canvas);
+        // The frames of a moving still share its stage, with the shadow. Only a warp pays much for the margin.
+        if draw.is_moving && !is_opaque(&picture.frame) {
+            let pixels = |stage: &Offscreen| f64::from(stage.width) * f64::from(stage.height);
+            let own = caster.as_ref().and_then(|caster| caster.stages.last());
+            if is_upright || pixels(stage) < MIN_WARPED_RATIO * own.map_or(0.0, pixels) {
+                return None;
+            }
+        }
         let matte = self
             .cpu
-            .shadow_matte(&pictures[index], before, stage, applied, shadow);
+            .shadow_matte(picture, before, stage, applied, shadow);
         let at = damage::grown(draw.bounds, canvas.width, canvas.height);
         let to_canvas = Homography {
             e: at.x.into(),
@@ -63,8 +76,7 @@ impl PlanarCompositor {
             let pitch = u32::try_from(whole((sigma / SAMPLES_PER_SIGMA).floor())).ok()?;
             matte.warped(to_sample, pitch, at.size())
         };
-        let caster = offscreen::caster(draw, canvas)
-            .map(|caster| self.overlay(&caster, pictures, canvas).dense());
+        let caster = caster.map(|caster| self.overlay(&caster, pictures, canvas).dense());
         let stencil = Stencil::new(at, shadow.color, coverage);
         Some(stencil.under(caster.as_ref()).into())
     }

@@ -177,6 +177,8 @@ fn a_shadow_that_is_drawn_apart_matches_the_reference() {
             ("mirrored", card(mirrored, 7.0), true),
             ("reduced", card(turned(0.6, 0.0, 0.0), 14.0), true),
             ("rotated", card(turned(1.0, 20.0, 0.0), 13.0), true),
+            ("rotating", moving(card(turned(1.0, 50.0, 0.0), 13.0)), true),
+            ("growing", moving(card(turned(1.1, 0.0, 0.0), 13.0)), false),
             ("tilted", card(turned(1.2, 0.0, 0.001), 15.0), true),
             (
                 "sharp and rotated",
