@@ -228,7 +228,7 @@ impl PlanarCompositor {
         pictures: &[Picture],
         canvas: PixelRect,
     ) -> Option<Overlay> {
-        if draw.spans.is_some() {
+        if draw.spans.is_some() || draw.backdrop.is_some() {
             return None;
         }
         self.slide_overlay(draw, pictures, canvas)
