@@ -19,6 +19,8 @@ use crate::timeline::Timeline;
 pub(super) const LARGE_SHARE: f64 = 0.125;
 /// A colour is dark if all its 8-bit channels are below this.
 const DARK_LEVEL: u32 = 80;
+/// A text whose em square covers this share of the canvas, as 144 pixels do at 1080p, has as few edges as a shape.
+const HEADLINE_SHARE: f64 = 0.01;
 /// The width of an average character, in em.
 const CHARACTER_WIDTH: f64 = 0.5;
 
@@ -38,7 +40,7 @@ pub(super) struct Classifier<'a> {
     compared_frames: u64,
     /// Those of them in which large moving images dominate.
     photo_frames: u64,
-    /// Those in which much text moves, as in a credit roll, which a constant QP makes a quarter larger.
+    /// Those in which much small text moves, as in a credit roll, which a constant QP makes a quarter larger.
     scrolling_frames: u64,
     /// The sorted states of the previous frame's textures.
     previous: Option<Vec<Vec<u8>>>,
@@ -116,7 +118,7 @@ impl<'a> Classifier<'a> {
         }
     }
 
-    /// Whether much text moves almost throughout. Unlike the class, it is known only after the last frame.
+    /// Whether much small text moves almost throughout. Unlike the class, it is known only after the last frame.
     pub(super) fn is_scrolling(&self) -> bool {
         self.scrolling_frames * 4 > self.compared_frames * 3
     }
@@ -223,16 +225,19 @@ impl<'a> Classifier<'a> {
             (None, Content::Still { .. }) => Some(texture(Kind::Image, layer)),
             (None, Content::Text { text }) => {
                 // Only its movement and the keyframes of its colours count.
-                let moved = Layer {
+                let (width, em) = *self.text_sizes.get(&text)?;
+                let sized = |size| Layer {
                     transform: layer.transform,
-                    ..Layer::plain(layer.content, *self.text_sizes.get(&text)?)
+                    ..Layer::plain(layer.content, size)
                 };
+                let moved = sized((width, em));
                 if let Some(overrides) = &layer.text_overrides {
                     let colors = (overrides.text_color, overrides.background_color);
                     let share = parent.share_of(&moved, scene);
                     self.color_shift.add(Paint::default().with(&colors), share);
                 }
-                Some(texture(Kind::Text, &moved))
+                let is_headline = parent.share_of(&sized((em, em)), scene) >= HEADLINE_SHARE;
+                (!is_headline).then(|| texture(Kind::Text, &moved))
             }
             (None, _) => None,
         }

@@ -182,12 +182,13 @@ fn motion_blur_is_no_noise_and_hides_none() {
 
 #[test]
 fn a_credit_roll_keeps_crf() {
-    for (lines, seconds, expected) in [
-        (40, 1.0, None),
-        (40, 0.5, Some(Graphics)),
-        (1, 1.0, Some(Graphics)),
+    for (lines, size, seconds, expected) in [
+        (40, 40, 1.0, None),
+        (40, 40, 0.5, Some(Graphics)),
+        (1, 40, 1.0, Some(Graphics)),
+        (2, 200, 1.0, Some(Graphics)),
     ] {
-        let text = json!({"type": "text", "text": "A line of the credits\n".repeat(lines), "duration": 1, "font_size": 40,
+        let text = json!({"type": "text", "text": "A line of the credits\n".repeat(lines), "duration": 1, "font_size": size,
             "keyframes": {"y": [{"time": 0, "value": "60%"}, {"time": seconds, "value": "40%"}]}});
         assert_eq!(
             analyze(&json!({"elements": [text]})).class,
