@@ -60,8 +60,8 @@ pub(in crate::gst) fn auto(
     settings: &EncodeSettings,
     class: SegmentClass,
 ) -> Result<(), MediaError> {
-    /// MB-tree, which `qcomp=1` turns off, and frame type decisions analyse every frame. B-frames add up to 3 to the QP.
-    const SHARED: &str = "cpu-independent=1:qcomp=1:scenecut=0:pbratio=1.41";
+    /// MB-tree, which `qcomp=1` turns off, and frame type decisions analyse every frame.
+    const SHARED: &str = "cpu-independent=1:qcomp=1:scenecut=0";
     /// At lower frame rates, graphics move too far between P-frames for a fixed number of B-frames.
     const MIN_FIXED_PATTERN_FPS: f64 = 20.0;
     let end = settings.frames.max(1);
@@ -75,15 +75,22 @@ pub(in crate::gst) fn auto(
     };
     // Zones set the QPs of the keyframe and the P-frames. `pass=quant` would change the PPS, and turn off adaptive
     // quantisation, without which gradients band.
+    // A `pbratio` of 1.41 adds up to 3 to the QP of B-frames. Decimation would drop small residuals, which on a flat
+    // area add up to halos and trails.
     let (options, zones) = match class {
         // A static segment's keyframe has the same QP at 30 fps, so nothing pulses between the two.
-        SegmentClass::Graphics => ("subme=1", zones(-2, 3)),
-        // Decimation would drop the small residuals around edges, which add up to a halo. Weighted prediction of a
-        // fade needs `subme=2`.
-        SegmentClass::ColorShift => ("subme=2:dct-decimate=0:aq-strength=0.75", zones(-2, 4)),
+        SegmentClass::Graphics => ("subme=1:pbratio=1.7:dct-decimate=0", zones(-2, 3)),
+        // Weighted prediction of a fade needs `subme=2`.
+        SegmentClass::ColorShift => (
+            "subme=2:pbratio=1.41:dct-decimate=0:aq-strength=0.75",
+            zones(-2, 4),
+        ),
         // A photo moves as a whole, so it needs no inter partitions. Less adaptive quantisation would spend up to
         // 1.6 times the bits on sharp edges, as in a façade, a map or a screenshot.
-        SegmentClass::Photos => ("subme=1:aq-strength=0.8:partitions=i8x8,i4x4", zones(-4, 3)),
+        SegmentClass::Photos => (
+            "subme=1:pbratio=1.41:aq-strength=0.8:partitions=i8x8,i4x4",
+            zones(-4, 3),
+        ),
     };
     if class != SegmentClass::Graphics {
         // Seven would change the SPS.
