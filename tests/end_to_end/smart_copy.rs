@@ -31,7 +31,7 @@ pub(super) async fn source(bench: &Bench, name: &str, options: &str) -> Result<(
     fixture::write(arguments.split_whitespace().chain(file.to_str())).await
 }
 
-async fn decoded(file: &Path, input_options: &str) -> Result<Vec<Vec<u8>>> {
+pub(super) async fn decoded(file: &Path, input_options: &str) -> Result<Vec<Vec<u8>>> {
     let line = format!(
         "ffmpeg -v error -xerror -err_detect explode {input_options} -i {} -fps_mode passthrough -f rawvideo -",
         file.display()
