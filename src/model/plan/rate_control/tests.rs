@@ -125,7 +125,7 @@ fn a_large_area_that_changes_its_colour_gradually_is_a_colour_shift() {
     for (element, fields, expected) in [
         (&shape, colors("fill"), ColorShift),
         (&shape, colors("color_overlay"), ColorShift),
-        (&shape, track("hue_rotate", json!(0), json!(90)), ColorShift),
+        (&scene, track("hue_rotate", json!(0), json!(90)), ColorShift),
         (&shape, fade.clone(), ColorShift),
         (&shape, track("x", json!(0), json!(900)), Graphics),
         (&small, colors("fill"), Graphics),
