@@ -10,7 +10,7 @@ use crate::Plane;
 
 /// The allocator recycles smaller blocks itself.
 const MIN_POOLED_BYTES: usize = 256 << 10;
-const MAX_FREE_BUFFERS: usize = 12;
+const MAX_FREE_BUFFERS: usize = 48;
 const MAX_FREE_BYTES: usize = 96 << 20;
 
 /// Oldest first.

@@ -9,7 +9,7 @@ use shaders::raster::Pass;
 
 use super::CpuCompositor;
 use super::frames::Bitmap;
-use super::place::{Grid, Image, Sampling, coverage};
+use super::place::{Grid, Image, Sampling, coverage, padded};
 use crate::cache::PictureKey;
 use crate::geometry::Placement;
 use crate::graph::Draw;
@@ -154,17 +154,7 @@ impl Alpha {
         if bounds == rect {
             return rows;
         }
-        let (left, top) = bounds.offset_in(rect);
-        let mut inner = rows.buffer();
-        Rows::new(rect.size(), 1, move |y, row| {
-            if !(top..top + rows.height).contains(&y) {
-                return row[0].fill(0.0);
-            }
-            rows.read(y - top, &mut inner);
-            row[0][..left].fill(0.0);
-            row[0][left..][..rows.width].copy_from_slice(&inner[0]);
-            row[0][left + rows.width..].fill(0.0);
-        })
+        padded(rows, bounds.offset_in(rect), rect.size())
     }
 }
 

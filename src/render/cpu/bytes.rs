@@ -1,4 +1,4 @@
-//! The draws that need no floating-point rows: shapes, and upright images in memory.
+//! The draws that are blended as bytes: shapes, and RGBA images.
 
 use framelane_media::PixelFormat;
 use shaders::cpu::Axis;
@@ -24,8 +24,11 @@ impl CpuCompositor {
         if draw.spans.is_some() {
             return draw.fill(picture, rect);
         }
-        if !self.shortcuts || !placement.is_upright() || picture.frame.format != PixelFormat::Rgba {
+        if !self.shortcuts || picture.frame.format != PixelFormat::Rgba {
             return None;
+        }
+        if !placement.is_upright() {
+            return Some(Scanlines::packed(self.placed(draw, picture, rect), rect));
         }
         let Image::Stored(bitmap) = self.image(picture, &draw.stages) else {
             return None;

@@ -33,7 +33,7 @@ impl CpuCompositor {
     }
 
     /// `rect` of the canvas with `picture` after the stages and the placement of `draw`.
-    fn placed(&mut self, draw: &Draw, picture: &Picture, rect: PixelRect) -> Rows {
+    pub(super) fn placed(&mut self, draw: &Draw, picture: &Picture, rect: PixelRect) -> Rows {
         if let Some(filled) = draw.fill(picture, rect) {
             let is_opaque = filled.is_opaque;
             let frame = filled.collect();

@@ -27,6 +27,7 @@ use crate::overlay::PreparedOverlay;
 use crate::pixels::index;
 use crate::{Compositor, Graph, Picture, RenderError, Unfinished};
 use frames::Bitmap;
+use place::faded;
 
 /// Identifies a shadow matte. It has no picture if only the geometry decides the shape.
 type ShadowKey = (Option<PictureKey>, Vec<Offscreen>);
@@ -74,21 +75,33 @@ impl CpuCompositor {
         let mut canvas = PlaneBuffer::new(index(region.width) * 4, index(region.height));
         canvas.as_chunks_mut().0.fill(graph.background);
         for draw in graph.visible(pictures) {
-            if let Some(rect) = draw.bounds.cut(region) {
-                if !draw.reads_canvas()
-                    && let Some(layer) = self.scanlines(draw, pictures, rect)
-                {
+            let Some(rect) = draw.bounds.cut(region) else {
+                continue;
+            };
+            let offset = rect.offset_in(region);
+            if let Some(filter) = &draw.backdrop {
+                filter_backdrop(
+                    &mut canvas,
+                    offset,
+                    self.layer(draw, pictures, rect),
+                    filter,
+                );
+                continue;
+            }
+            // Blend modes amplify rounding, so only shapes, which are bytes anyway, reach them as scanlines.
+            let takes_bytes = draw.blend == Mode::Normal || draw.spans.is_some();
+            let layer = match takes_bytes
+                .then(|| self.scanlines(draw, pictures, rect))
+                .flatten()
+            {
+                Some(layer) if draw.blend == Mode::Normal => {
                     layer.blend_into(&mut canvas, region, single(draw.opacity));
                     continue;
                 }
-                let layer = self.layer(draw, pictures, rect);
-                match &draw.backdrop {
-                    Some(filter) => {
-                        filter_backdrop(&mut canvas, rect.offset_in(region), layer, filter);
-                    }
-                    None => blend(&mut canvas, rect.offset_in(region), layer, draw.blend),
-                }
-            }
+                Some(layer) => faded(layer.into_rows(), draw.opacity),
+                None => self.layer(draw, pictures, rect),
+            };
+            blend(&mut canvas, offset, layer, draw.blend);
         }
         frames::rgba(region.size(), canvas)
     }

@@ -267,10 +267,30 @@ pub(super) fn faded(rows: Rows, opacity: f64) -> Rows {
         .scaled(vec![1.0; width], vec![single(opacity); height])
 }
 
+/// `rows` at an offset in an image of `size` that is zero elsewhere.
+pub(super) fn padded(mut rows: Rows, (left, top): (usize, usize), size: (usize, usize)) -> Rows {
+    let mut inner = rows.buffer();
+    Rows::new(size, rows.channels, move |y, row| {
+        let channels = &mut row[..rows.channels];
+        if !(top..top + rows.height).contains(&y) {
+            return channels.iter_mut().for_each(|channel| channel.fill(0.0));
+        }
+        rows.read(y - top, &mut inner);
+        for (channel, inner) in channels.iter_mut().zip(&inner) {
+            channel[..left].fill(0.0);
+            channel[left..][..inner.len()].copy_from_slice(inner);
+            channel[left + inner.len()..].fill(0.0);
+        }
+    })
+}
+
 /// Blends `layers`, back to front, over a transparent `target` that contains their rectangles.
 pub(crate) fn stack(mut layers: Vec<(PixelRect, Rows)>, target: PixelRect) -> Rows {
-    if matches!(&layers[..], [(rect, _)] if *rect == target) {
-        return layers.remove(0).1;
+    if layers.len() == 1 {
+        return match layers.remove(0) {
+            (rect, rows) if rect == target => rows,
+            (rect, rows) => padded(rows.with_alpha(), rect.offset_in(target), target.size()),
+        };
     }
     let layers = layers.into_iter().map(|(rect, rows)| {
         let rows = rows.with_alpha();

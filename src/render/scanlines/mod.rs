@@ -8,7 +8,9 @@ pub(crate) mod tests;
 use std::ops::Range;
 
 use framelane_media::{Frame, Plane, PlaneBuffer};
+use shaders::cpu::Rows;
 use shaders::cpu::simd::{max, min, to_int};
+use shaders::programs::composite::cpu::{pack, unpack};
 use shaders::simd;
 
 use crate::PixelRect;
@@ -58,6 +60,17 @@ impl Scanlines {
         })
     }
 
+    /// `rows`, which have the size of `rect`, rounded to 8 bits.
+    pub(crate) fn packed(rows: Rows, rect: PixelRect) -> Self {
+        let mut rows = rows.with_alpha();
+        let mut floats = rows.buffer();
+        Self::new(rect, move |y, row| {
+            rows.read(y, &mut floats);
+            pack(&floats, bytemuck::cast_slice_mut(row));
+            0..row.len()
+        })
+    }
+
     /// Writes some columns of row `y` of its rectangle, and returns them. The others are transparent, and `row` is
     /// unspecified there.
     pub(crate) fn read(&mut self, y: usize, row: &mut [Pixel]) -> Range<usize> {
@@ -65,13 +78,30 @@ impl Scanlines {
     }
 
     /// All rows as a frame.
-    pub(crate) fn collect(self) -> Frame {
-        let rect = self.rect;
-        let (width, height) = rect.size();
+    pub(crate) fn collect(mut self) -> Frame {
+        let (width, height) = self.rect.size();
         let mut pixels = PlaneBuffer::new(4 * width, height);
-        pixels.fill(0);
-        self.blend_into(&mut pixels, rect, 1.0);
-        rgba(rect.size(), pixels)
+        let mut row = vec![0; width];
+        for y in 0..height {
+            pixels.row(y).copy_from_slice(self.read_whole(y, &mut row));
+        }
+        rgba((width, height), pixels)
+    }
+
+    /// It as floating-point rows, which must be read from the top down.
+    pub(crate) fn into_rows(mut self) -> Rows {
+        let mut row = vec![0; self.rect.size().0];
+        Rows::new(self.rect.size(), 4, move |y, floats| {
+            unpack(self.read_whole(y, &mut row), floats);
+        })
+    }
+
+    /// The bytes of all of row `y`.
+    fn read_whole<'a>(&mut self, y: usize, row: &'a mut [Pixel]) -> &'a [u8] {
+        let columns = self.read(y, row);
+        row[..columns.start].fill(0);
+        row[columns.end..].fill(0);
+        bytemuck::cast_slice(row)
     }
 
     /// Blends it over an RGBA `canvas` that holds `region`, which contains its rectangle.

@@ -17,6 +17,7 @@ use framelane_model::scene::{Graphic, Rect};
 use kurbo::{Affine, Shape as _};
 use resvg::tiny_skia::Transform;
 
+pub(crate) use self::outline::is_box;
 use self::paint::{Operator, Painted};
 pub(crate) use self::scan::add_crossing;
 pub use self::spans::Spans;
@@ -66,13 +67,10 @@ impl Shape {
         let layers = layers(graphic, &path, target);
         let (to_raster, raster_rect) =
             raster_grid(&layers, target).unwrap_or((Affine::IDENTITY, PixelRect::sized(1, 1)));
-        let is_box = graphic.stroke.is_none()
-            && graphic.white_area.is_none()
-            && outline::is_rectangle(&path, (graphic.view_box[2], graphic.view_box[3]));
         Self {
             size: target.size,
             layers,
-            box_fill: is_box.then(|| graphic.fill.clone()),
+            box_fill: is_box(graphic, &path).then(|| graphic.fill.clone()),
             to_raster,
             raster_rect,
             raster: OnceLock::new(),

@@ -1,8 +1,8 @@
 //! Path geometry: trimming, dashes and stroke outlines.
 
 use framelane_model::composition::{LineCap, LineJoin};
-use framelane_model::scene::{Stroke, subpaths};
-use kurbo::{BezPath, ParamCurve as _, ParamCurveArclen as _, PathEl, Point, Shape as _};
+use framelane_model::scene::{Graphic, Stroke, subpaths};
+use kurbo::{BezPath, ParamCurve as _, ParamCurveArclen as _, PathEl, PathSeg, Shape as _};
 use resvg::tiny_skia::{self, Path, PathBuilder, StrokeDash};
 
 use super::narrow;
@@ -27,18 +27,23 @@ pub(super) fn to_skia(elements: &[PathEl]) -> Option<Path> {
     path.finish()
 }
 
-/// Whether `path` runs once around the rectangle from the origin to `size`.
-pub(super) fn is_rectangle(path: &BezPath, (width, height): (f64, f64)) -> bool {
-    let is_corner =
-        |point: Point| [0.0, width].contains(&point.x) && [0.0, height].contains(&point.y);
-    let is_side = |element: &PathEl| match element {
-        PathEl::MoveTo(point) | PathEl::LineTo(point) => is_corner(*point),
-        PathEl::QuadTo(..) | PathEl::CurveTo(..) => false,
-        PathEl::ClosePath => true,
-    };
-    path.elements().len() <= 6
-        && path.elements().iter().all(is_side)
-        && (path.area().abs() / (width * height) - 1.0).abs() < 1e-9
+/// Whether `graphic`, which has this `outline`, only fills its whole box.
+pub(crate) fn is_box(graphic: &Graphic, outline: &BezPath) -> bool {
+    let [.., width, height] = graphic.view_box;
+    let is_quadrilateral = subpaths(outline).count() == 1
+        && outline.segments().count() == 4
+        && outline
+            .segments()
+            .all(|side| matches!(side, PathSeg::Line(_)));
+    // No other quadrilateral within a rectangle has its area.
+    let view = kurbo::Rect::new(0.0, 0.0, width, height);
+    graphic.stroke.is_none()
+        && graphic.white_area.is_none()
+        && is_quadrilateral
+        && view
+            .inflate(1e-6 * width, 1e-6 * height)
+            .contains_rect(outline.bounding_box())
+        && outline.area().abs() >= view.area() * (1.0 - 1e-6)
 }
 
 /// The outline of `stroke` along `path`, accurate at `scale` pixels per unit.

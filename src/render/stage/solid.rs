@@ -1,11 +1,11 @@
 //! What follows from a shape's paints and outline without a raster.
 
 use framelane_model::composition::{Fill, Rgba};
-use framelane_model::scene::{Graphic, Layer, Rect, subpaths};
-use kurbo::{PathSeg, Shape as _};
+use framelane_model::scene::{Layer, Rect};
 
 use super::id;
 use crate::pixels::premultiplied;
+use crate::shape::is_box;
 use crate::{Picture, rgba_frame};
 
 /// [`Picture::color`] of a layer's shape.
@@ -28,12 +28,11 @@ pub(super) fn card(layer: &Layer) -> Option<Picture> {
     let Fill::Solid(fill) = graphic.fill else {
         return None;
     };
-    // Passes work at the size of the raster.
+    // Passes work at the size of the raster, and a thinner box could not be placed.
     let qualifies = layer.decoration.is_some_and(|own| own.shadow.is_some())
         && layer.passes.is_empty()
-        && graphic.stroke.is_none()
-        && graphic.white_area.is_none()
-        && fills_box(graphic, layer.size);
+        && layer.size.0.min(layer.size.1) >= 1.0
+        && is_box(graphic, &graphic.outline(layer.size));
     let area = Rect {
         x: 0.0,
         y: 0.0,
@@ -50,30 +49,10 @@ pub(super) fn card(layer: &Layer) -> Option<Picture> {
     })
 }
 
-/// Whether its outline is that of a box of `size`, and that is not too thin to be placed.
-fn fills_box(graphic: &Graphic, size: (f64, f64)) -> bool {
-    let [.., width, height] = graphic.view_box;
-    let outline = graphic.outline(size);
-    let is_quadrilateral = subpaths(&outline).count() == 1
-        && outline.segments().count() == 4
-        && outline
-            .segments()
-            .all(|side| matches!(side, PathSeg::Line(_)));
-    // No other quadrilateral within a rectangle has its area.
-    let view = kurbo::Rect::new(0.0, 0.0, width, height);
-    let bounds = outline.bounding_box();
-    size.0.min(size.1) >= 1.0
-        && is_quadrilateral
-        && view
-            .inflate(1e-6 * width, 1e-6 * height)
-            .contains_rect(bounds)
-        && outline.area().abs() >= view.area() * (1.0 - 1e-6)
-}
-
 #[cfg(test)]
 mod tests {
     use framelane_model::composition::{FillRule, PathData};
-    use framelane_model::scene::{Decoration, Homography, Shadow};
+    use framelane_model::scene::{Decoration, Graphic, Homography, Shadow};
     use kurbo::BezPath;
 
     use super::*;
