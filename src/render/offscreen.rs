@@ -101,7 +101,8 @@ pub fn stages(layer: &Layer, picture: &Picture) -> Option<(Vec<Offscreen>, Place
         bench.layer.is_clipped = layer.is_clipped;
     }
     if let Some(decoration) = &layer.decoration {
-        let (region, size) = decorated(layer, decoration, &bench.area);
+        let detail = decoration_detail(layer, picture);
+        let (region, size) = decorated(layer, detail, decoration, &bench.area);
         let scale = f64::from(size.0) / region.width;
         let passes = passes(layer, decoration, &bench.area, &region, scale);
         bench.stage(region, size, passes)?;
@@ -200,7 +201,7 @@ impl Bench {
             let [left, top, right, bottom] = edges.unwrap_or([x, y, x, y]);
             Some([left.min(x), top.min(y), right.max(x), bottom.max(y)])
         });
-        let (region, size) = aligned(&self.layer, edges?);
+        let (region, size) = aligned(&self.layer, self.layer.detail, edges?);
         let into = into_region(region, size);
         let instances = placed.iter().filter_map(|(part, map, drawn, opacity)| {
             let (width, height) = (f64::from(self.texels.0), f64::from(self.texels.1));
@@ -295,13 +296,28 @@ impl Bench {
     }
 }
 
+/// The pixels per unit of the box at which a layer is decorated. A photo that moves while it is rotated or tilted is
+/// resampled anyway, so its detail rises in steps, and the frames of a changing scale share a stage. A step is small
+/// enough for the warp's cheapest filter.
+fn decoration_detail(layer: &Layer, picture: &Picture) -> f64 {
+    const STEPS_PER_OCTAVE: f64 = 12.0;
+    let Homography { b, c, .. } = layer.transform;
+    let is_warped = b != 0.0 || c != 0.0 || !layer.transform.is_affine();
+    let is_photo = matches!(layer.content, Content::Still { .. }) && !picture.is_vector;
+    if !is_photo || !is_warped || layer.rest.is_none() || !layer.passes.is_empty() {
+        return layer.detail;
+    }
+    let steps = (libm::log2(layer.detail) * STEPS_PER_OCTAVE - 1e-6).ceil();
+    libm::exp2(steps / STEPS_PER_OCTAVE)
+}
+
 /// The part of the box's coordinates that a decorated layer takes, and its size in pixels: its box, its picture at `area`
 /// where that may reach out of it, and its shadow. Its pixels are those of the canvas where the box is upright.
-fn decorated(layer: &Layer, decoration: &Decoration, area: &Rect) -> (Rect, (u32, u32)) {
+fn decorated(layer: &Layer, detail: f64, decoration: &Decoration, area: &Rect) -> (Rect, (u32, u32)) {
     let (mut left, mut top) = (0.0, 0.0);
     let (mut right, mut bottom) = layer.size;
     let needs_box = layer.is_clipped || decoration.border.is_some() || decoration.wipe.is_some();
-    if !needs_box && right.max(bottom) * layer.detail > LONGEST / 2.0 {
+    if !needs_box && right.max(bottom) * detail > LONGEST / 2.0 {
         // Only a window of a long text is rasterised.
         (left, top) = (area.x, area.y);
         (right, bottom) = (area.x + area.width, area.y + area.height);
@@ -324,16 +340,16 @@ fn decorated(layer: &Layer, decoration: &Decoration, area: &Rect) -> (Rect, (u32
         right = right.min(close_up.x + close_up.width);
         bottom = bottom.min(close_up.y + close_up.height);
     }
-    aligned(layer, [left, top, right, bottom])
+    aligned(layer, detail, [left, top, right, bottom])
 }
 
 /// The part of the box's coordinates that holds these left, top, right and bottom edges, and its size in pixels. They lie
 /// on those of the canvas where the box is upright.
-fn aligned(layer: &Layer, [left, top, right, bottom]: [f64; 4]) -> (Rect, (u32, u32)) {
+fn aligned(layer: &Layer, detail: f64, [left, top, right, bottom]: [f64; 4]) -> (Rect, (u32, u32)) {
     let Homography { e, f, .. } = layer.rest.unwrap_or(layer.transform);
     // Two pixels are left for edges between pixels. A larger box is drawn smaller, not cut off.
     let longer = (right - left).max(bottom - top);
-    let detail = layer.detail.min((LONGEST - 2.0) / longer);
+    let detail = detail.min((LONGEST - 2.0) / longer);
     let from = |edge: f64, origin: f64| ((edge * detail + origin).floor() - origin) / detail;
     let (x, y) = (from(left, e), from(top, f));
     let side = |length: f64| pixels((length * detail - 1e-6).ceil());
