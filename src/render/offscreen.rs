@@ -313,7 +313,12 @@ fn decoration_detail(layer: &Layer, picture: &Picture) -> f64 {
 
 /// The part of the box's coordinates that a decorated layer takes, and its size in pixels: its box, its picture at `area`
 /// where that may reach out of it, and its shadow. Its pixels are those of the canvas where the box is upright.
-fn decorated(layer: &Layer, detail: f64, decoration: &Decoration, area: &Rect) -> (Rect, (u32, u32)) {
+fn decorated(
+    layer: &Layer,
+    detail: f64,
+    decoration: &Decoration,
+    area: &Rect,
+) -> (Rect, (u32, u32)) {
     let (mut left, mut top) = (0.0, 0.0);
     let (mut right, mut bottom) = layer.size;
     let needs_box = layer.is_clipped || decoration.border.is_some() || decoration.wipe.is_some();

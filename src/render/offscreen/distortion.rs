@@ -33,7 +33,8 @@ impl Bench {
             }
         });
         let (region, size) = aligned(
-            &self.layer, self.layer.detail,
+            &self.layer,
+            self.layer.detail,
             [x - dx, y - dy, x + width + dx, y + height + dy],
         );
         let detail = f64::from(size.0) / region.width;
