@@ -4,6 +4,7 @@ use framelane_media::Frame;
 use framelane_model::composition::{Fill, FillRule, Rgba};
 use framelane_model::scene::{Camera, Decoration, Homography, Layer, Rect};
 use kurbo::{Affine, BezPath, Point, Shape as _};
+use resvg::tiny_skia::Path;
 
 use super::paint::{self, Operator, Painted};
 use super::{Shape, outline};
@@ -15,6 +16,8 @@ use crate::{Picture, PixelRect};
 
 /// The points of an outline from which its cached raster is cheaper to transform than the outline to scan.
 pub(super) const MAX_POINTS: usize = 2048;
+/// The same for its length, in the longer side of its bounds. A row crosses about half as many edges.
+const MAX_LENGTH: f32 = 64.0;
 
 /// How a shape is filled on the canvas.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -52,7 +55,6 @@ impl Spans {
             }
             None => !is_framed,
         };
-        let is_simple = |layer: &Painted| layer.path.points().len() <= MAX_POINTS;
         let Homography {
             a, b, c, d, e, f, ..
         } = layer.transform;
@@ -61,7 +63,7 @@ impl Spans {
             && layer.passes.is_empty()
             && layer.distortion.is_none()
             && layer.camera == Camera::STILL
-            && shape.layers.iter().all(is_simple);
+            && shape.layers.iter().all(|layer| is_simple(&layer.path));
         qualifies.then_some(Self {
             to_canvas: Affine::new([a, b, c, d, e, f]),
             radius: if clips { radius } else { 0.0 },
@@ -133,6 +135,17 @@ impl Spans {
     }
 }
 
+/// Whether `path` is cheap to scan in every frame.
+fn is_simple(path: &Path) -> bool {
+    let points = path.points();
+    let length = || -> f32 {
+        let steps = points.array_windows().map(|[from, to]| from.distance(*to));
+        steps.sum()
+    };
+    let bounds = path.bounds();
+    points.len() <= MAX_POINTS && length() <= MAX_LENGTH * bounds.width().max(bounds.height())
+}
+
 /// The colour of a `border` over a `fill`. `None`: a gradient shows through it.
 fn border_fill(border: Rgba, fill: &Fill) -> Option<Rgba> {
     if border.a == u8::MAX {
@@ -177,5 +190,24 @@ impl Draw {
         };
         let placement = quad.place((raster.width, raster.height))?;
         Some((raster, placement))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_scribble_keeps_its_raster() {
+        let zigzag = |strokes: u32| {
+            let mut path = BezPath::new();
+            path.move_to(Point::ZERO);
+            for stroke in 1..=strokes {
+                path.line_to((f64::from(stroke) / 10.0, f64::from(stroke % 2 * 1000)));
+            }
+            outline::to_skia(path.elements()).unwrap()
+        };
+        assert!(is_simple(&zigzag(32)));
+        assert!(!is_simple(&zigzag(200)));
     }
 }
