@@ -253,7 +253,7 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
         return Some("the file is a PDF; export the page as PNG or SVG");
     }
     if head.starts_with(b"PK\x03\x04") {
-        return Some("the file is a ZIP archive; extract it and use the file inside");
+        return Some(zipped(head));
     }
     let Some(text) = text(head) else {
         return is_raw_pcm(head).then_some(
@@ -279,6 +279,24 @@ pub fn mistaken(head: &[u8]) -> Option<&'static str> {
     } else {
         return None;
     })
+}
+
+/// The message for a ZIP archive. Office documents are such archives, which the name of their first entry reveals.
+fn zipped(head: &[u8]) -> &'static str {
+    const NAME_OFFSET: usize = 30;
+    const OFFICE_ENTRIES: [&[u8]; 5] = [
+        b"[Content_Types].xml",
+        b"_rels/",
+        b"docProps/",
+        b"xl/",
+        b"mimetypeapplication/vnd.oasis.opendocument",
+    ];
+    let name = head.get(NAME_OFFSET..).unwrap_or_default();
+    if OFFICE_ENTRIES.iter().any(|entry| name.starts_with(entry)) {
+        "the file is a workbook or another office document; use an image, video or audio file, or start a batch from the workbook"
+    } else {
+        "the file is a ZIP archive; extract it and use the file inside"
+    }
 }
 
 /// The message for a file that its HTTP client has encoded.
@@ -350,6 +368,19 @@ mod tests {
             assert!(mistaken(head.as_bytes()).unwrap().contains(named), "{head}");
         }
         assert_eq!(mistaken("plain words ".repeat(9).as_bytes()), None);
+    }
+
+    #[test]
+    fn an_office_document_is_not_called_an_archive() {
+        for (first_entry, named) in [
+            ("[Content_Types].xml", "workbook"),
+            ("docProps/app.xml", "workbook"),
+            ("xl/drawings/drawing1.xml", "workbook"),
+            ("photos/1.jpg", "ZIP archive"),
+        ] {
+            let head = [b"PK\x03\x04".as_slice(), &[0; 26], first_entry.as_bytes()].concat();
+            assert!(mistaken(&head).unwrap().contains(named), "{first_entry}");
+        }
     }
 
     #[test]
