@@ -148,9 +148,9 @@ export function fieldsOf(root: Schema, composition: Composition, path: string, e
   return fields.filter(({ name }) => name !== "type");
 }
 
-/** Whether a value has a placeholder. Without variables, all text is literal. */
-export function isExpression(composition: Composition, value: unknown): boolean {
-  return Boolean(composition.variables) && typeof value === "string" && /(?<!\\)\{\{/.test(value);
+/** Whether a value has a placeholder. Without variables or definitions, all text is literal. */
+export function isExpression({ variables, define }: Composition, value: unknown): boolean {
+  return Boolean(variables ?? define) && typeof value === "string" && /(?<!\\)\{\{/.test(value);
 }
 
 /** The number of `5` or `"5vmin"`, and its unit. */
