@@ -30,6 +30,7 @@ mod log;
 mod memory_store;
 mod open_access;
 mod openapi;
+mod operators;
 mod origin_waits;
 mod outage;
 mod own_files;

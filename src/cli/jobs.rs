@@ -42,8 +42,10 @@ enum What {
         choice: AdminCall,
     },
     /// Resubmit a failed or cancelled job as a new job, or repeat a failed delivery to a destination.
+    ///
+    /// A batch is retried as a new batch, which keeps its completed rows and renders the others.
     Retry {
-        /// Job ID.
+        /// Job ID, or a batch's ID such as `batch_…`. A retried job belongs to no batch.
         id: String,
         #[command(flatten)]
         choice: AdminCall,
@@ -78,13 +80,10 @@ pub(super) fn run(call: &JobsCall) -> anyhow::Result<ExitCode> {
         }
         What::Show { id, choice } => (Method::GET, format!("/{id}"), choice),
         What::Cancel { id, choice } if id.starts_with("batch_") => {
-            choice.ask(
-                Method::POST,
-                &format!("/batches/{id}/cancel"),
-                None,
-                print_batch,
-            )?;
-            return Ok(ExitCode::SUCCESS);
+            return change_batch(choice, id, "cancel");
+        }
+        What::Retry { id, choice } if id.starts_with("batch_") => {
+            return change_batch(choice, id, "retry");
         }
         What::Cancel { id, choice } => (Method::POST, format!("/{id}/cancel"), choice),
         What::Retry { id, choice } => (Method::POST, format!("/{id}/retry"), choice),
@@ -105,11 +104,20 @@ pub(super) fn run(call: &JobsCall) -> anyhow::Result<ExitCode> {
             Some(jobs) => jobs.iter().for_each(print),
             None => {
                 print(answer);
+                if let Some(row) = answer["batch"]["row"].as_u64() {
+                    outln!("  row {row} of {}", printable(&answer["batch"]["id"]));
+                }
                 let tasks = answer["tasks"].as_array();
                 tasks.into_iter().flatten().for_each(print_task);
             }
         },
     )?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn change_batch(choice: &AdminCall, id: &str, action: &str) -> anyhow::Result<ExitCode> {
+    let path = format!("/batches/{id}/{action}");
+    choice.ask(Method::POST, &path, None, print_batch)?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -283,7 +283,12 @@ async fn revoke(id: KeyId, place: &Place) -> anyhow::Result<ExitCode> {
     match place.keys()? {
         Keys::Server(server) => {
             let path = format!("/admin/v1/keys/{id}");
-            server.ask(Method::DELETE, &path, None).await?;
+            let revoked = server.ask(Method::DELETE, &path, None).await?;
+            if revoked["admin_keys_left"] == 0 {
+                errln!(
+                    "warning: no admin key with full access remains. To create one, stop the server and run `framelane keys create --admin` on its machine; a coordinator with the cluster's credentials can keep running."
+                );
+            }
         }
         Keys::Directory(settings) => {
             let _handover = super::Handover::of(&settings);

@@ -120,9 +120,12 @@ async fn a_server_stays_closed_after_its_only_key_is_revoked() -> Result<()> {
     let longer = printed(&[&create[..], &["--expires-in", "2h"]].concat(), secret).await?;
     let longer: Value = serde_json::from_str(&longer)?;
     assert_eq!(longer["expires_at"], hour["expires_at"]);
-    for key in [&longer, &hour] {
+    for (key, is_last) in [(&longer, false), (&hour, true)] {
         let id = key["id"].as_str().context("no id")?;
-        printed(&["keys", "revoke", id, "--server", &base], secret).await?;
+        let revoked = called(&["keys", "revoke", id, "--server", &base], secret).await?;
+        let stderr = String::from_utf8(revoked.stderr)?;
+        assert!(revoked.status.success(), "{stderr}");
+        assert_eq!(stderr.contains("no admin key"), is_last, "{stderr}");
     }
     assert_eq!(status(&format!("{base}/v1/renders"), None).await?, 401);
 

@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use cluster::model::{NodeId, NodeState};
 
 use crate::context::Edge;
 use crate::error::{ApiError, ErrorBody};
@@ -28,6 +29,13 @@ pub(crate) async fn actors(
     let params = params.only(&["node"])?;
     let node = params.integer("node", 0..=u64::MAX)?;
     let mut cluster = edge.parts.observer.actors().await;
+    let state = edge.state();
+    for process in &mut cluster.children {
+        let id = process.state["node"].as_u64().map(NodeId);
+        if let Some(node) = id.and_then(|id| state.nodes.get(&id)) {
+            show_node_state(process, node.state);
+        }
+    }
     let Some(node) = node else {
         return Ok(Json(cluster));
     };
@@ -35,4 +43,21 @@ pub(crate) async fn actors(
     let process = cluster.children.iter().position(is_asked);
     let process = process.ok_or_else(|| ApiError::not_found("node"))?;
     Ok(Json(cluster.children.swap_remove(process)))
+}
+
+/// The leader enforces a drain or a quarantine. The node's own actor knows only whether its process is stopping.
+fn show_node_state(actor: &mut ActorBody, state: NodeState) {
+    let flag = match state {
+        NodeState::Ready => return,
+        NodeState::Draining => "is_draining",
+        NodeState::Quarantined => "is_quarantined",
+    };
+    if actor.kind == "NodeActor"
+        && let Some(fields) = actor.state.as_object_mut()
+    {
+        fields.insert(flag.to_owned(), "true".into());
+    }
+    for child in &mut actor.children {
+        show_node_state(child, state);
+    }
 }

@@ -18,7 +18,7 @@ use super::memory;
 use super::tasks::{TaskBody, tasks};
 use super::waiting;
 use crate::access::Standing;
-use crate::body::{RenderBody, RenderErrorBody, TimingBody};
+use crate::body::{BatchRefBody, RenderBody, RenderErrorBody, TimingBody};
 use crate::composition::{Json, Violation, ViolationCode};
 use crate::context::Edge;
 use crate::describe::timing;
@@ -45,6 +45,8 @@ pub(crate) struct JobBody {
     progress: f64,
     /// Workspace name.
     workspace: String,
+    /// The batch row that it renders, if any.
+    batch: Option<BatchRefBody>,
     /// Status, as in the client API.
     status: &'static str,
     /// Priority from -10 to 10; higher runs first.
@@ -61,8 +63,8 @@ pub(crate) struct JobBody {
     generation: u32,
     /// Render fingerprint that nodes must match.
     fingerprint: Option<String>,
-    /// Why no task is running: `upload_pending`, `retry_delay`, `nodes_quarantined`,
-    /// `nodes_drained`, `no_node`, `fingerprint`, `quota`, `provider` or `no_slot`.
+    /// Why no task is running: `no_quorum`, `upload_pending`, `retry_delay`, `source_unavailable`, `node_lost`,
+    /// `nodes_quarantined`, `nodes_drained`, `no_node`, `fingerprint`, `quota`, `provider` or `no_slot`.
     waiting_reason: Option<&'static str>,
     /// Failure reason.
     error: Option<RenderErrorBody>,
@@ -265,6 +267,7 @@ pub(crate) async fn cancel_job(
 ///
 /// Submits the same request as a new job. The original job is unchanged. A completed render whose delivery to
 /// `destination` has failed is delivered again instead, as long as its output is stored.
+/// The new job belongs to no batch: to fill a row of a batch, retry the batch.
 #[utoipa::path(post, path = "/admin/v1/jobs/{id}/retry", tag = "admin",
     operation_id = "retry_job",
     params(("id" = String, Path, description = "Render ID")),
@@ -402,6 +405,19 @@ fn describe(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
 
 fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
     let observed = edge.parts.observer.progress(job.id).unwrap_or_default();
+    let origin = state.library.origins.get(&job.id);
+    let row = origin.and_then(|origin| origin.batch);
+    // No leader hears from the nodes then, so the other reasons would blame them.
+    let waiting_reason = if !job.status.is_terminal() && !edge.parts.observer.raft().has_quorum {
+        Some("no_quorum")
+    } else {
+        waiting::reason(
+            state,
+            job,
+            edge.config().limits.concurrent_per_workspace,
+            &edge.parts.observer.nodes(),
+        )
+    };
     JobBody {
         kind: match job.kind {
             JobKind::Render => "render",
@@ -421,6 +437,10 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
             .fraction,
         id: job.id.to_string(),
         workspace: job.workspace.clone(),
+        batch: row.map(|(id, index)| BatchRefBody {
+            id: id.to_string(),
+            row: index + 1,
+        }),
         status: job.status.name(),
         priority: job.priority,
         sequence: job.sequence.0,
@@ -429,12 +449,7 @@ fn summarise(edge: &Edge, state: &cluster::State, job: &Arc<Job>) -> JobBody {
         finished_at: job.finished_at.map(rfc3339),
         generation: job.generation.0,
         fingerprint: job.fingerprint.map(|fingerprint| fingerprint.0.to_string()),
-        waiting_reason: waiting::reason(
-            state,
-            job,
-            edge.config().limits.concurrent_per_workspace,
-            &edge.parts.observer.nodes(),
-        ),
+        waiting_reason,
         error: job.error.as_ref().map(RenderErrorBody::from),
         delivery_error: job.delivery_error().map(RenderErrorBody::from),
         tasks: Vec::new(),

@@ -101,6 +101,8 @@ pub(crate) struct RevokedBody {
     id: String,
     /// Always true.
     revoked: bool,
+    /// The number of unexpired admin keys with the scope `full` that remain. Only those can create keys over HTTP.
+    admin_keys_left: usize,
 }
 
 /// List API keys, without their secrets.
@@ -198,9 +200,16 @@ pub(crate) async fn revoke_key(
     params.only(&[])?;
     let id = KeyId::from_str(&id).map_err(|_| ApiError::not_found("key"))?;
     edge.revoke_key(id).await?;
+    let state = edge.state();
+    let can_create_keys = |key: &&KeyId| {
+        state.keys[*key].is_admin
+            && state.key_restrictions(**key).scope == KeyScope::Full
+            && Standing::Key(**key).check(&edge, &state).is_ok()
+    };
     Ok(JsonResponse(RevokedBody {
         id: id.to_string(),
         revoked: true,
+        admin_keys_left: state.keys.keys().filter(can_create_keys).count(),
     }))
 }
 

@@ -2,6 +2,7 @@
 //! while no key exists, direct connections from loopback.
 
 mod actors;
+mod files;
 mod frames;
 mod guard;
 mod jobs;
@@ -18,6 +19,7 @@ mod workspace_change;
 pub(super) mod workspaces;
 
 pub(super) use actors::{__path_actors, actors};
+pub(super) use files::{__path_files, files};
 pub(super) use frames::{__path_frames, frames};
 pub(super) use guard::guard;
 pub(super) use jobs::{

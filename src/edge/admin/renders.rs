@@ -54,6 +54,17 @@ pub(crate) async fn composition(
 ) -> Result<Response, ApiError> {
     params.only(&[])?;
     let job = find_render(&edge, id)?;
+    let mut composition = stored_request(&edge, &job).await?.composition;
+    let respond = move || {
+        Passwords::from(scope).apply(&mut composition);
+        Json(composition).into_response()
+    };
+    edge.reads.run(OPERATORS, respond).await
+}
+
+/// The request of a render or task, or a 404 if it was purged or has expired.
+pub(super) async fn stored_request(edge: &Edge, job: &Job) -> Result<RequestObject, ApiError> {
+    let id = job.id;
     if edge.state().is_purged(id) {
         return Err(ApiError::not_found("composition"));
     }
@@ -61,14 +72,11 @@ pub(crate) async fn composition(
         Err(StoreError::NotFound(_)) => return Err(ApiError::not_found("composition")),
         result => result?,
     };
-    let respond = move || match RequestObject::from_bytes(&bytes) {
-        Ok(mut request) => {
-            Passwords::from(scope).apply(&mut request.composition);
-            Ok(Json(request.composition).into_response())
-        }
-        Err(error) => Err(ApiError::unexpected("read a stored request", (id, error))),
+    let parse = move || {
+        RequestObject::from_bytes(&bytes)
+            .map_err(|error| ApiError::unexpected("read a stored request", (id, error)))
     };
-    edge.reads.run(OPERATORS, respond).await?
+    edge.reads.run(OPERATORS, parse).await?
 }
 
 fn find_render(edge: &Edge, id: JobId) -> Result<Arc<Job>, ApiError> {

@@ -363,6 +363,23 @@ pub(crate) async fn list_all(
     .await
 }
 
+/// Get a batch of any workspace.
+#[utoipa::path(get, path = "/admin/v1/batches/{id}", tag = "admin", operation_id = "get_any_batch",
+    params(("id" = String, Path, description = "Batch ID")),
+    responses(
+        (status = 200, body = BatchBody, description = "The batch"),
+        errors::BadQuery, errors::NotFound, errors::NotReady,
+    ))]
+pub(crate) async fn read_any(
+    State(edge): State<Edge>,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Json<BatchBody>, ApiError> {
+    params.only(&[])?;
+    let batch = edge.any_batch(&id)?;
+    Ok(Json(edge.describe_batch(&batch).await?))
+}
+
 async fn page(listing: Listing) -> Result<Response, ApiError> {
     let status = listing.params.choice("status", &status::NAMES)?;
     listing

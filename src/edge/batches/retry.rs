@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{BatchId, IdempotencyRow, JobId, NewBatch};
+use cluster::model::{BatchId, Digest, IdempotencyRow, JobId, NewBatch};
 use cluster::state::RenderBatch;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 
@@ -20,6 +20,7 @@ use crate::creation::{Creation, Prologue};
 use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::Accepts;
 use crate::openapi::errors;
+use crate::params::Params;
 use crate::projects::{lost, size_of_object};
 use crate::template::Fields;
 
@@ -59,16 +60,55 @@ pub(crate) async fn retry(
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
     };
     let batch = edge.batch(&workspace, &id)?;
+    retry_batch(&edge, &batch, idempotency).await
+}
+
+/// Retry a finished batch of any workspace.
+///
+/// Works like the client's retry. For 24 hours, repeating the request returns the same new batch.
+#[utoipa::path(post, path = "/admin/v1/batches/{id}/retry", tag = "admin", operation_id = "retry_any_batch",
+    params(("id" = String, Path, description = "Batch ID")),
+    responses(
+        (status = 202, body = BatchBody, description = "A new batch"),
+        (status = 200, body = BatchBody, description = "The batch that an earlier request created"),
+        (status = 409, body = ErrorBody, description = "`invalid_state`: the batch is unfinished"),
+        (status = 410, body = ErrorBody, description = "`artifact_expired`: the batch was purged, or its input is lost"),
+        (status = 422, body = ErrorBody, description = "`validation_failed`: the server no longer accepts a row's `destination`"),
+        (status = 429, body = ErrorBody, description = "`queue_full`: the workspace has 100 unfinished batches"),
+        errors::BadQuery, errors::OverQuota, errors::NotFound, errors::WriteOrStoreFailed,
+    ))]
+pub(crate) async fn retry_any(
+    State(edge): State<Edge>,
+    Path(id): Path<String>,
+    params: Params,
+) -> Result<Response, ApiError> {
+    params.only(&[])?;
+    let batch = edge.any_batch(&id)?;
+    edge.refuse_if_draining()?;
+    // Every failed row leads an operator here, and one retry renders them all.
+    let idempotency = IdempotencyRow {
+        key: batch.new.id.to_string(),
+        scope: "POST /admin/v1/batches/{id}/retry".to_owned(),
+        body: Digest([0; 32]),
+    };
+    retry_batch(&edge, &batch, Some(idempotency)).await
+}
+
+async fn retry_batch(
+    edge: &Edge,
+    batch: &RenderBatch,
+    idempotency: Option<IdempotencyRow>,
+) -> Result<Response, ApiError> {
     if !batch.status.is_terminal() {
         return Err(ApiError::new(
             Code::InvalidState,
             "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
         ));
     }
-    edge.ensure_rows_isolated(&batch).await?;
-    let attempt = |batch| propose_copy(&edge, batch, idempotency.clone());
+    edge.ensure_rows_isolated(batch).await?;
+    let attempt = |batch| propose_copy(edge, batch, idempotency.clone());
     let (id, outcome) = edge.with_input(batch.new.id, attempt).await?;
-    respond(&edge, Some(id), outcome).await
+    respond(edge, Some(id), outcome).await
 }
 
 async fn propose_copy(
