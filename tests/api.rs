@@ -4,6 +4,7 @@
 mod access;
 mod admin;
 mod batch_archives;
+mod batch_forms;
 mod batches;
 mod clocks;
 mod connections;

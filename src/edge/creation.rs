@@ -78,6 +78,7 @@ impl Creation {
         let Workspace(workspace) = Workspace::from_request_parts(&mut parts, edge).await?;
         let mut params = Params::from_request_parts(&mut parts, edge).await?;
         let body = JsonBody::read(edge, &parts, body, accepts).await?;
+        let body = body.without_form(edge, &workspace, &mut params).await?;
         let body = body.with_sheets(edge, &workspace, &mut params).await?;
         Ok(Self {
             workspace,

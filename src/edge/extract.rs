@@ -16,6 +16,8 @@ use super::access;
 use super::body_memory::{ReservedMemory, SMALL};
 use super::context::Edge;
 use super::error::{ApiError, Code};
+use super::form::Form;
+use super::params::Params;
 use super::shares::Share;
 use crate::composition::{Json, ParseError};
 
@@ -90,7 +92,7 @@ fn advised(error: ApiError, parts: &Parts, is_json: bool) -> ApiError {
         error.with_advice(
             "An upload has two steps: POST JSON with its `content_type` here, then PUT the file's bytes to the `upload_url`.",
         )
-    } else if is_form(&parts.headers) {
+    } else if is_form(&parts.headers) && parts.uri.path() != "/v1/batches" {
         error.with_advice("Send the fields as JSON, not as a form; files go to POST /v1/uploads.")
     } else {
         error
@@ -103,7 +105,7 @@ pub(super) enum Accepts {
     Json,
     /// An empty body is `{}`.
     OptionalJson,
-    /// JSON, CSV or a workbook, with a higher limit.
+    /// JSON, CSV, a workbook or a form with one of the two, with a higher limit.
     Rows,
     /// Any bytes, with the same limit.
     Workbook,
@@ -124,6 +126,8 @@ pub(super) struct JsonBody {
     pub(super) is_csv: bool,
     /// The `charset` of its content type.
     pub(super) charset: Option<String>,
+    /// That of a form, until [`Self::without_form`] has split it.
+    boundary: Option<String>,
 }
 
 impl JsonBody {
@@ -146,6 +150,32 @@ impl JsonBody {
             sheets: Some(memory),
             ..self
         }
+    }
+
+    /// The body with a form's file in place of the form, whose other parts are added to `params`.
+    pub(super) async fn without_form(
+        mut self,
+        edge: &Edge,
+        workspace: &str,
+        params: &mut Params,
+    ) -> Result<Self, ApiError> {
+        let Some(boundary) = self.boundary.take() else {
+            return Ok(self);
+        };
+        let split = move || {
+            (
+                Form::parse(std::mem::take(&mut self.bytes), &boundary),
+                self,
+            )
+        };
+        let (form, body) = edge.pool.run(workspace, split).await?;
+        let form = form?;
+        params.0.extend(form.fields);
+        Ok(Self {
+            bytes: form.rows,
+            charset: form.charset,
+            ..body
+        })
     }
 
     /// What `judge` makes of the body: off the async threads, in its turn among
@@ -210,6 +240,7 @@ impl JsonBody {
                     | "text/tab-separated-values"
                     | "application/x-ndjson"
                     | "application/jsonl"
+                    | "multipart/form-data"
                     | "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
             );
         let is_json = essence == "application/json"
@@ -221,7 +252,7 @@ impl JsonBody {
             .and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
         let unsupported = || {
             let or_csv = if accepts == Accepts::Rows {
-                " or `text/csv`"
+                " or `text/csv`, or be a form"
             } else {
                 ""
             };
@@ -264,24 +295,20 @@ impl JsonBody {
         } else if !is_accepted {
             return Err(unsupported());
         }
-        let charset = parts.headers.get(header::CONTENT_TYPE).and_then(|value| {
-            let value = value.to_str().ok()?.to_ascii_lowercase();
-            Some(
-                value
-                    .split_once("charset=")?
-                    .1
-                    .split(';')
-                    .next()?
-                    .trim_matches([' ', '"'])
-                    .to_owned(),
-            )
-        });
+        let parameter = |name| {
+            let content_type = parts.headers.get(header::CONTENT_TYPE)?;
+            content_type_parameter(content_type.as_bytes(), name)
+        };
+        let charset = parameter("charset").map(|name| name.to_ascii_lowercase());
+        let boundary =
+            (is_csv && is_form(&parts.headers)).then(|| parameter("boundary").unwrap_or_default());
         Ok(Self {
             bytes,
             memory,
             sheets: None,
             limit,
             charset,
+            boundary,
             is_csv,
         })
     }
@@ -340,6 +367,15 @@ fn essence(content_type: Option<&axum::http::HeaderValue>) -> String {
         .unwrap_or_default()
         .trim()
         .to_ascii_lowercase()
+}
+
+/// The value of a content type's parameter, such as `charset`.
+pub(super) fn content_type_parameter(content_type: &[u8], name: &str) -> Option<String> {
+    let parameters = str::from_utf8(content_type).ok()?.split(';');
+    let (_, value) = parameters
+        .filter_map(|parameter| parameter.split_once('='))
+        .find(|(found, _)| found.trim().eq_ignore_ascii_case(name))?;
+    Some(value.trim_matches([' ', '"']).to_owned())
 }
 
 /// The `Idempotency-Key` header as sent, its format checked.

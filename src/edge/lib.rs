@@ -32,6 +32,7 @@ mod event_body;
 mod extract;
 mod files;
 mod forgetting;
+mod form;
 mod held_body;
 mod high_water;
 mod imports;

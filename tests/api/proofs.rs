@@ -20,7 +20,7 @@ async fn a_dry_run_returns_the_parsed_rows_on_request() {
     let result = post(with_rows, csv).await.json();
     assert_eq!(
         result["rows"],
-        json!([{"row": 1, "values": {"name": "Ana", "seconds": 2.5}}, {"row": 2, "values": {"name": "Bo; Jr"}}])
+        json!([{"row": 1, "file_row": 2, "values": {"name": "Ana", "seconds": 2.5}}, {"row": 2, "file_row": 4, "values": {"name": "Bo; Jr"}}])
     );
     assert_eq!(
         result["extremes"][0],

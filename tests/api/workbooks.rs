@@ -91,7 +91,7 @@ async fn a_batch_takes_a_workbook_as_its_body_or_in_json() {
     assert_has(&post("&sheet=B").await, 422, r#""path":"sheet""#);
     assert_has(&post("&filtered_rows=all").await, 400, "skip, read");
     assert_eq!(post("&filtered_rows=read").await.json()["row_count"], 2);
-    let expected = json!([{"row": 1, "values": {"price": "$19.99"}}]);
+    let expected = json!([{"row": 1, "file_row": 2, "values": {"price": "$19.99"}}]);
     assert_eq!(
         post("&sheet=A&filtered_rows=skip").await.json()["rows"],
         expected

@@ -8,132 +8,32 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use cluster::command::{NewReader, Outcome, Rejection};
-use cluster::model::{BatchId, Digest, JobId, NewBatch, ObjectKey, ObjectRef};
+use cluster::model::{BatchId, JobId, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
 use framelane_model::capability::Capability;
 use serde::Serialize;
-use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use super::draft::{BoundedRows, Draft, Input, MAX_BYTES};
 use super::dry_run::DryRunBody;
 use super::read::BatchBody;
+use super::request::{NewBody, Rows, begin};
 use super::validate::{Totals, too_large};
 use super::{Details, OVERHEAD_BYTES};
 use crate::access::{Cost, strict_rejection, within_bytes, within_minutes};
-use crate::composition::{Json, Limits, Violation, ViolationCode, Warning, WarningCode, validate};
+use crate::composition::{Violation, Warning, WarningCode};
 use crate::context::Edge;
 use crate::creation::{Creation, Prologue, conflict, created, replayed};
 use crate::error::{ApiError, Code, ErrorBody};
-use crate::extract::{Accepts, parse};
+use crate::extract::Accepts;
 use crate::memory::{parsed_size, until_sent};
 use crate::openapi::errors;
-use crate::params::Params;
 use crate::preview::JudgedBody;
 use crate::projects::{encode, named_assets};
-use crate::store::{digest, keys};
+use crate::store::keys;
 use crate::template::{
-    BatchJson, Document, Fields, Packed, Reading, RowOptions, RowSource, Table, Triage, Values,
-    number_duplicates,
+    Document, Header, Reading, RowOptions, RowSource, Table, Triage, number_duplicates,
 };
-
-/// The query parameters of a CSV request: those that are text, and those that are JSON.
-const TEXT_PARAMS: [&str; 6] = [
-    "order_by",
-    "project_id",
-    "webhook_url",
-    "charset",
-    "group_by",
-    "where",
-];
-const JSON_PARAMS: [&str; 10] = [
-    "limit",
-    "version",
-    "values",
-    "priority",
-    "metadata",
-    "row_events",
-    "number_duplicates",
-    "skip_invalid",
-    "dry_run",
-    "include_rows",
-];
-
-/// Request to create a batch.
-#[derive(Debug, ToSchema)]
-#[schema(as = BatchRequest)]
-pub(crate) struct NewBody {
-    /// The project to render. Excludes `render_request`.
-    project_id: Option<String>,
-    /// Its version; default: the newest. Later edits do not affect the batch.
-    version: Option<u32>,
-    /// The template to render.
-    #[schema(value_type = Option<Object>)]
-    render_request: Option<Values>,
-    /// The values of each render: up to 10,000, after `where` and `group_by`.
-    #[schema(value_type = Vec<Object>, min_items = 1, max_items = 250_000)]
-    rows: Rows,
-    /// A column or key. Rows with equal values in it make one render, and each adds an item to the lists whose fields it names.
-    group_by: Option<String>,
-    /// The column or key that fills each variable or list field, as in `{"price": "AAPL.Close"}`, or a text with
-    /// placeholders over the row's cells, as in `{"km": "{{ metres / 1000 }}"}`. Others are matched by name.
-    columns: Option<BTreeMap<String, String>>,
-    /// An expression over an input row's cells, such as `status == "Active"`. Only the rows for which it holds are kept.
-    #[schema(rename = "where")]
-    condition: Option<String>,
-    /// Columns or expressions that order the selected rows, such as `points desc, name`.
-    order_by: Option<String>,
-    /// The number of renders to keep: the first of those rows, or with `group_by` the first groups.
-    #[schema(minimum = 1)]
-    limit: Option<usize>,
-    /// Renders the valid rows instead of rejecting the batch. The others get the status `invalid`.
-    skip_invalid: Option<bool>,
-    /// Values for all rows. A row's own take precedence.
-    #[schema(value_type = Option<Object>)]
-    values: Option<Values>,
-    /// Priority of the renders, -10 to 10. Defaults to the template's, or -1, so that single renders go first.
-    #[schema(minimum = -10, maximum = 10)]
-    priority: Option<i8>,
-    /// Custom strings returned with the batch.
-    metadata: Option<BTreeMap<String, String>>,
-    /// HTTP(S) URL that receives the batch's event instead of the registered webhook endpoints.
-    webhook_url: Option<String>,
-    /// Also sends each render's events.
-    row_events: Option<bool>,
-    /// Numbers the rows that repeat an earlier `output_filename`, as in `Ana-2`, instead of rejecting the batch.
-    number_duplicates: Option<bool>,
-    /// Validates every row without queuing any.
-    dry_run: Option<bool>,
-    /// With `dry_run`: also returns the parsed `rows` and their `extremes`.
-    include_rows: Option<bool>,
-}
-
-#[derive(Debug)]
-enum Rows {
-    Json(Packed<Value>),
-    /// Why `rows` is no array.
-    Invalid(Vec<Violation>),
-    /// With the name of its charset.
-    Csv(Vec<u8>, Option<String>),
-}
-
-impl Rows {
-    /// Reads `{"csv": "…"}`, or an object with an array for each column.
-    fn of_object(rows: Value) -> Self {
-        if let Some(text) = rows["csv"].as_str() {
-            return Self::Csv(text.into(), None);
-        }
-        let packed = Table::rows_of_columns(&rows).map(|by_column| {
-            let mut packed = Packed::<Value>::default();
-            by_column.for_each(|row| packed.push(&row));
-            packed
-        });
-        packed.map_or_else(
-            || Self::Invalid(Table::from_json(rows).err().unwrap_or_default()),
-            Self::Json,
-        )
-    }
-}
 
 /// An existing batch, or the result of a dry run.
 #[derive(Debug, Serialize, ToSchema)]
@@ -141,141 +41,13 @@ impl Rows {
 #[schema(as = BatchResult)]
 enum ResultBody {
     Batch(Box<BatchBody>),
-    DryRun(DryRunBody),
-}
-
-fn read_request(options: &Value, rows: Rows) -> Result<NewBody, ApiError> {
-    let mut fields = Fields::of(options, "");
-    // These are a render's fields.
-    let shared: Value = ["priority", "metadata", "webhook_url"]
-        .into_iter()
-        .map(|name| (name, json!(fields.raw(name))))
-        .collect();
-    let (render, mut violations) =
-        match validate(&parse(shared.to_string().as_bytes())?, &Limits::default()) {
-            Ok((render, _)) => (Some(render), Vec::new()),
-            Err(violations) => (None, violations),
-        };
-    let given = |name: &str| render.as_ref().filter(|_| !shared[name].is_null());
-    let new = NewBody {
-        project_id: fields.optional("project_id"),
-        version: fields.optional("version"),
-        render_request: fields.optional("render_request"),
-        rows,
-        group_by: fields.optional("group_by"),
-        columns: fields.optional("columns"),
-        condition: fields.optional("where"),
-        order_by: fields.optional("order_by"),
-        limit: fields.optional("limit"),
-        skip_invalid: fields.optional("skip_invalid"),
-        values: fields.optional("values"),
-        priority: given("priority").map(|render| render.priority),
-        metadata: given("metadata").map(|render| render.metadata.clone()),
-        webhook_url: given("webhook_url").and_then(|render| render.webhook_url.clone()),
-        row_events: fields.optional("row_events"),
-        number_duplicates: fields.optional("number_duplicates"),
-        dry_run: fields.optional("dry_run"),
-        include_rows: fields.optional("include_rows"),
-    };
-    if new.include_rows == Some(true) && new.dry_run != Some(true) {
-        fields.reject("include_rows", ViolationCode::Conflict, "requires dry_run");
-    }
-    fields.raw("rows");
-    match (fields.raw("project_id"), fields.raw("render_request")) {
-        (None, None) => fields.reject(
-            "project_id",
-            ViolationCode::Required,
-            "a batch requires project_id or render_request",
-        ),
-        (project, Some(_)) if project.is_some() || new.version.is_some() => fields.reject(
-            "render_request",
-            ViolationCode::Conflict,
-            "excludes project_id and version",
-        ),
-        _ => {}
-    }
-    violations.extend(fields.finish().err().unwrap_or_default());
-    if !violations.is_empty() {
-        return Err(ApiError::validation(violations));
-    }
-    Ok(new)
-}
-
-/// The `column=NAME=COLUMN` parameters, which may repeat.
-fn take_columns(params: &mut Params) -> Result<BTreeMap<String, String>, ApiError> {
-    let mut columns = BTreeMap::new();
-    while let Some(pair) = params.take("column") {
-        let (name, column) = pair.split_once('=').ok_or_else(|| {
-            ApiError::parameter("column", "type", "`column` must be NAME=COLUMN.")
-        })?;
-        if columns.insert(name.to_owned(), column.to_owned()).is_some() {
-            return Err(ApiError::parameter(
-                "column",
-                "conflict",
-                "`column` maps a name more than once.",
-            ));
-        }
-    }
-    Ok(columns)
-}
-
-async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, u128>, ApiError> {
-    if !creation.body.is_csv {
-        let max_bytes = edge.config().limits.body_bytes;
-        let split =
-            move |bytes: Vec<u8>| BatchJson::parse(&bytes, max_bytes).map_err(ApiError::from);
-        let read = |mut json: BatchJson| {
-            let rows = match json.rest.take("rows").unwrap_or_default() {
-                Value::Array(_) => Rows::Json(json.rows),
-                other => Rows::of_object(other),
-            };
-            read_request(json.rest.value(), rows)
-        };
-        return creation
-            .begin_as(edge, split, BatchJson::digest, read)
-            .await;
-    }
-    let columns = take_columns(&mut creation.params)?;
-    let Params(params) =
-        std::mem::take(&mut creation.params).only(&[&TEXT_PARAMS[..], &JSON_PARAMS].concat())?;
-    let mut options = Values::new();
-    for (name, text) in params {
-        let value = if TEXT_PARAMS.contains(&name.as_str()) {
-            Ok(text.into())
-        } else {
-            Json::parse(text.as_bytes()).map(Json::into_value)
-        };
-        let value = value.map_err(|error| {
-            ApiError::parameter(&name, "type", format!("`{name}` must be JSON: {error}."))
-        })?;
-        options.insert(name, value);
-    }
-    if !columns.is_empty() {
-        options.insert("columns".to_owned(), json!(columns));
-    }
-    options.sort_keys();
-    let query = json!(options).to_string();
-    let charset = options
-        .remove("charset")
-        .and_then(|name| name.as_str().map(str::to_owned));
-    // HTTP libraries declare UTF-8 whatever the bytes are, and Unicode is detected anyway.
-    let charset = charset.or(creation
-        .body
-        .charset
-        .take()
-        .filter(|name| !name.starts_with("utf")));
-    let identity =
-        move |bytes: &Vec<u8>| -> Digest { digest(&[query.as_bytes(), &digest(bytes).0].concat()) };
-    creation
-        .begin_as(edge, Ok, identity, move |bytes| {
-            read_request(&options.into(), Rows::Csv(bytes, charset))
-        })
-        .await
+    DryRun(Box<DryRunBody>),
 }
 
 /// Create a batch.
 ///
-/// Every row is validated before any is queued. The body is JSON, or CSV or an .xlsx workbook with the other fields in the query.
+/// Every row is validated before any is queued. The body is JSON, or CSV or an .xlsx workbook with the other fields in the query,
+/// or a `multipart/form-data` form with that file as `rows` and a part for each other field, such as `render_request`.
 #[utoipa::path(post, path = "/v1/batches", tag = "batches", operation_id = "create_batch",
     params(
         ("Idempotency-Key" = Option<String>, Header, nullable = false, min_length = 1, max_length = 255,
@@ -287,6 +59,8 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("filtered_rows" = Option<String>, Query, description = "With a workbook: `skip` or `read` the rows that a filter hides; by default they are an error"),
         ("group_by" = Option<String>, Query, description = "With CSV: `group_by`"),
         ("column" = Option<Vec<String>>, Query, description = "With CSV: an entry of `columns`, as `NAME=COLUMN`; repeatable"),
+        ("header_row" = Option<usize>, Query, description = "With CSV: `header_row`"),
+        ("files" = Option<String>, Query, description = "With CSV: `files`, as JSON"),
         ("where" = Option<String>, Query, description = "With CSV: `where`"),
         ("order_by" = Option<String>, Query, description = "With CSV: `order_by`"),
         ("limit" = Option<usize>, Query, description = "With CSV: `limit`"),
@@ -300,7 +74,7 @@ async fn begin(edge: &Edge, mut creation: Creation) -> Result<Prologue<NewBody, 
         ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
         ("include_rows" = Option<bool>, Query, description = "With CSV: `include_rows`"),
     ),
-    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv` or `application/vnd.openxmlformats-officedocument.spreadsheetml.sheet`"),
+    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv` or `application/vnd.openxmlformats-officedocument.spreadsheetml.sheet`, or a `multipart/form-data` form"),
     responses(
         (status = 202, body = BatchBody, description = "A new batch"),
         (status = 200, body = ResultBody, description = "An idempotent replay, or the result of a dry run"),
@@ -316,7 +90,8 @@ pub(crate) async fn create(
 ) -> Result<Response, ApiError> {
     let creation = Creation::read(&edge, request, Accepts::Rows).await?;
     let (workspace, base) = (creation.workspace.clone(), creation.base.clone());
-    let bytes = parsed_size(creation.body.size()) + OVERHEAD_BYTES;
+    let params = creation.params.0.iter().map(|(_, text)| text.len());
+    let bytes = parsed_size(creation.body.size() + params.sum::<usize>()) + OVERHEAD_BYTES;
     let mut memory = edge.memory.new_rows.take(&workspace, bytes).await;
     let (request, idempotency) = match begin(&edge, creation).await? {
         Prologue::New(request, row) => (request, row),
@@ -346,7 +121,8 @@ pub(crate) async fn create(
         .priority
         .or_else(|| serde_json::from_value(document.render_request["priority"].clone()).ok())
         .unwrap_or(-1);
-    let load = move || -> Result<_, Vec<Violation>> {
+    let includes_rows = request.include_rows == Some(true);
+    let load = move |header: &mut Option<Header>| -> Result<_, Vec<Violation>> {
         let values = Arc::new(request.values.unwrap_or_default());
         let template = document.template()?.with_shared(Arc::clone(&values));
         let mut options = RowOptions::new(
@@ -356,6 +132,12 @@ pub(crate) async fn create(
         options.condition = request.condition;
         options.order_by = request.order_by;
         options.limit = request.limit;
+        options.header_row = request.header_row;
+        options.files = request.files.unwrap_or_default();
+        options.lists_local_files = includes_rows;
+        if includes_rows && let Rows::Csv(bytes, charset) = &request.rows {
+            *header = Header::of(bytes, charset.as_deref(), &template, &options);
+        }
         let source = match &request.rows {
             Rows::Json(rows) => RowSource::Json(rows),
             Rows::Csv(bytes, charset) => RowSource::Text(bytes, charset.as_deref()),
@@ -365,7 +147,7 @@ pub(crate) async fn create(
             parsed,
             invalid,
             excluded,
-            ..
+            local_files,
         } = Reading::<BoundedRows>::of(source, &template, &values, &options)?;
         let BoundedRows(rows) = parsed.rows;
         if rows.bytes() > MAX_BYTES {
@@ -392,15 +174,24 @@ pub(crate) async fn create(
             parsed.warnings,
             invalid,
             excluded,
+            local_files,
         ))
     };
-    let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(body));
+    let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(Box::new(body)));
     let is_dry = request.dry_run == Some(true);
-    let (draft, mut warnings, unreadable, excluded) = match edge.pool.run(&workspace, load).await? {
+    // The header is reported also if the rows cannot be read.
+    let with_header = move || {
+        let mut header = None;
+        (load(&mut header), header)
+    };
+    let (loaded, header) = edge.pool.run(&workspace, with_header).await?;
+    let (draft, mut warnings, unreadable, excluded, local_files) = match loaded {
         Ok(loaded) => loaded,
         Err(violations) if is_dry => {
             let errors = violations.into_iter().map(JudgedBody::from);
-            return Ok(dry_run(DryRunBody::new(0, errors.collect())));
+            let mut body = DryRunBody::new(0, errors.collect());
+            body.header = header;
+            return Ok(dry_run(body));
         }
         Err(violations) => return Err(ApiError::validation(violations)),
     };
@@ -436,11 +227,13 @@ pub(crate) async fn create(
         let has_rows = refusal.is_none() || !has_unreadable_rows;
         let mut body = DryRunBody::new(if has_rows { rows } else { 0 }, findings);
         body.excluded_count = (excluded > 0).then_some(excluded);
+        body.header = header;
+        body.local_files = local_files;
         match refusal {
             Some(refusal) => body.summary = refusal.summary,
             None => body.skip(&invalid, other_rows),
         }
-        if request.include_rows != Some(true) || !has_rows {
+        if !includes_rows || !has_rows {
             return Ok(dry_run(body));
         }
         let bytes = draft.rows.bytes();

@@ -7,7 +7,7 @@ use super::draft::Draft;
 use super::other_rows::OtherRows;
 use crate::error::Detail;
 use crate::preview::JudgedBody;
-use crate::template::{Extreme, InvalidRows, Values};
+use crate::template::{Extreme, Header, InvalidRows, LocalFile, Values};
 
 /// The result of a batch's dry run.
 #[derive(Debug, Serialize, ToSchema)]
@@ -35,6 +35,12 @@ pub(super) struct DryRunBody {
     /// With `rows`: the longest or largest value of each column that varies, then the shortest or smallest.
     #[serde(skip_serializing_if = "Option::is_none")]
     extremes: Option<Vec<Extreme>>,
+    /// With `include_rows`: the header of CSV or a workbook, also if the rows cannot be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) header: Option<Header>,
+    /// With `include_rows`: the distinct cells of its `url` columns that need an entry in `files`, or have one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) local_files: Vec<LocalFile>,
 }
 
 /// A row that `skip_invalid` leaves out.
@@ -53,6 +59,9 @@ struct InvalidRow {
 struct ParsedRow {
     /// Row number, from 1, without the header, blank rows and those that `where` excludes.
     row: usize,
+    /// From CSV or a workbook: its row as a spreadsheet shows it, or the first row of its group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file_row: Option<usize>,
     /// The row's own values. Each replaces the batch's value of that name.
     #[schema(value_type = Object)]
     values: Values,
@@ -67,6 +76,7 @@ impl Serialize for RowsOf {
         let rows = self.0.rows.iter().enumerate();
         serializer.collect_seq(rows.map(|(index, row)| ParsedRow {
             row: index + 1,
+            file_row: row.file_row(),
             values: self.0.template.without_absent(row.values),
         }))
     }
@@ -83,6 +93,8 @@ impl DryRunBody {
             violations,
             rows: None,
             extremes: None,
+            header: None,
+            local_files: Vec::new(),
         }
     }
 

@@ -15,6 +15,7 @@ mod next_row;
 mod object;
 mod other_rows;
 pub(super) mod read;
+mod request;
 pub(super) mod retry;
 pub(super) mod rows;
 pub(super) mod stop;

@@ -58,6 +58,9 @@ fn status_schema() -> Schema {
 struct RowBody {
     /// Row number, from 1, without the header, blank rows and those that `where` excludes.
     row: u32,
+    /// From CSV or a workbook: its row as a spreadsheet shows it, or the first row of its group. It is deleted with the values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file_row: Option<usize>,
     /// Status of its render, or `invalid` if `skip_invalid` has left it out.
     #[schema(schema_with = status_schema)]
     status: &'static str,
@@ -127,7 +130,7 @@ pub(crate) async fn rows(
         .await
         .ok()
         .unzip();
-    let values = values.unwrap_or_default();
+    let (values, file_rows) = values.unwrap_or_default();
     let bytes: usize = values.values().flatten().map(|text| text.get().len()).sum();
     let standing = client.standing();
     let shared = edge.clone();
@@ -135,6 +138,7 @@ pub(crate) async fn rows(
         let edge = edge.clone();
         let errors = values.get(&Part::Errors(index)).cloned().flatten();
         let values = values.get(&Part::Row(index)).cloned();
+        let file_row = file_rows.get(&index).copied();
         let batch = Arc::clone(&batch);
         let (job, status) = row_of(&batch, index);
         async move {
@@ -147,6 +151,7 @@ pub(crate) async fn rows(
             };
             Ok::<_, ApiError>(Some(RowBody {
                 row: index + 1,
+                file_row,
                 status: status_name(&batch, index, status),
                 errors,
                 erased: matches!(values, Some(None)),
@@ -166,13 +171,15 @@ pub(crate) async fn rows(
 
 /// The values and errors of rows. The values of an erased row are `None`.
 type RowValues = BTreeMap<Part, Option<Box<RawValue>>>;
+/// The row that a spreadsheet shows, by index.
+type FileRows = BTreeMap<u32, usize>;
 
 async fn values_of(
     edge: &Edge,
     batch: &RenderBatch,
     rows: Vec<u32>,
     passwords: Passwords,
-) -> Result<(RowValues, Share), ApiError> {
+) -> Result<((RowValues, FileRows), Share), ApiError> {
     let parts = Vec::from_iter(
         rows.iter()
             .flat_map(|&row| [Part::Row(row), Part::Errors(row)]),
@@ -180,18 +187,24 @@ async fn values_of(
     let input = edge.excerpt(batch.new.id, Reader::Request, parts).await?;
     let extract = move || {
         let mut values = RowValues::new();
+        let mut file_rows = FileRows::new();
         let serialise = |mut value: Value| {
             passwords.apply(&mut value);
             to_raw_value(&value).map_err(|error| ApiError::unexpected("serialise a row", error))
         };
         for index in rows {
             let row: Option<Row> = input.parse(Part::Row(index))?;
+            file_rows.extend(
+                row.as_ref()
+                    .and_then(Row::file_row)
+                    .map(|number| (index, number)),
+            );
             let text = row.map(|row| serialise(row.values.into())).transpose()?;
             values.insert(Part::Row(index), text);
             let errors: Option<Value> = input.parse(Part::Errors(index))?;
             values.insert(Part::Errors(index), errors.map(serialise).transpose()?);
         }
-        Ok::<_, ApiError>((values, input.memory))
+        Ok::<_, ApiError>(((values, file_rows), input.memory))
     };
     edge.reads.run(&batch.new.workspace, extract).await?
 }

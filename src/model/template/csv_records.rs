@@ -15,13 +15,9 @@ pub(super) const SPREADSHEET_COLUMNS: usize = 16_384;
 /// The levels of a stacked header.
 const MAX_LEVELS: usize = 3;
 
-/// The text without a `sep=` line, its delimiter and its header: the row with the most cells that are `is_known`.
-pub(super) fn find_header<'a>(
-    text: &'a str,
-    is_known: &dyn Fn(&str) -> bool,
-    may_be_stacked: bool,
-) -> Option<(&'a str, u8, Record)> {
-    let (text, delimiters) = match text.trim_start_matches('"').as_bytes() {
+/// The text without a `sep=` line, and the delimiters that it may have.
+fn delimiters_of(text: &str) -> (&str, Vec<u8>) {
+    match text.trim_start_matches('"').as_bytes() {
         [
             b's' | b'S',
             b'e' | b'E',
@@ -34,7 +30,34 @@ pub(super) fn find_header<'a>(
             vec![*delimiter],
         ),
         _ => (text, b"\t;,".to_vec()),
-    };
+    }
+}
+
+/// As [`find_header`], for the row with this `number`. `None`: it is blank.
+pub(super) fn header_at<'a>(
+    text: &'a str,
+    number: usize,
+    is_known: &dyn Fn(&str) -> bool,
+) -> Option<(&'a str, u8, Record)> {
+    let (text, delimiters) = delimiters_of(text);
+    let headers = delimiters.into_iter().filter_map(|delimiter| {
+        let header =
+            records(text, delimiter, SPREADSHEET_COLUMNS).find(|record| record.number >= number)?;
+        (header.number == number).then_some((text, delimiter, header))
+    });
+    headers.max_by_key(|(_, _, Record { cells, .. })| {
+        let matches = cells.iter().filter(|cell| is_known(cell)).count();
+        (matches, cells.len())
+    })
+}
+
+/// The text without a `sep=` line, its delimiter and its header: the row with the most cells that are `is_known`.
+pub(super) fn find_header<'a>(
+    text: &'a str,
+    is_known: &dyn Fn(&str) -> bool,
+    may_be_stacked: bool,
+) -> Option<(&'a str, u8, Record)> {
+    let (text, delimiters) = delimiters_of(text);
     let matches = |cells: &StringRecord| cells.iter().filter(|cell| is_known(cell)).count();
     let headers = delimiters.into_iter().filter_map(|delimiter| {
         if may_be_stacked && let Some(header) = stacked_header(text, delimiter, is_known) {

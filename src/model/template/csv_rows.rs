@@ -7,15 +7,16 @@ use std::sync::Arc;
 use csv::StringRecord;
 
 use super::budget::Budget;
-use super::cells::{Column, Target, find, loose_target, targets, values_of};
-use super::csv_records::{Record, find_header, next_header, records};
+use super::cells::{Column, Target, find, targets, values_of};
+use super::csv_records::{Record, next_header, records};
 use super::csv_selection::Selector;
 use super::expression::{InputRow, RowScope};
 use super::fields::violation;
 use super::file_order::FileOrders;
 use super::formulas::Fuel;
 use super::groups::{MAX_GROUPED_ROWS, check_input_rows, key_column, merge, number_groups};
-use super::item_columns::{FieldNames, ItemColumns, canonical};
+use super::item_columns::{FieldNames, ItemColumns};
+use super::local_files::LocalFiles;
 use super::manifest::unescaped;
 use super::mapping::{Mapped, listed};
 use super::marks::Marks;
@@ -28,7 +29,9 @@ use super::table::{check_count, check_width, result_columns};
 use super::unused::Unused;
 use super::variables::{Kind, Variable, Variables};
 use super::workbook::{Annotations, Presenter, is_annotated, keep_presented};
-use super::{InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, Table, Template, Values, is_workbook};
+use super::{
+    InvalidRows, MAX_VIOLATIONS, ParsedRows, Row, RowOptions, Table, Template, Values, is_workbook,
+};
 use crate::charset::TextFile;
 use crate::composition::{Violation, ViolationCode, Warning, WarningCode, item};
 
@@ -46,7 +49,25 @@ pub(super) enum Layout<'a> {
     },
 }
 
-impl Layout<'_> {
+/// The `group_by` that makes all records one row.
+const WHOLE_FILE: &str = "*";
+
+impl<'a> Layout<'a> {
+    /// That of a batch.
+    pub(super) fn of(options: &'a RowOptions) -> Self {
+        options.group_by.as_deref().map_or(Self::Rows, Self::Groups)
+    }
+
+    /// The column that tells groups apart, if there can be several.
+    pub(super) fn key_column(self, header: &[String]) -> Result<Option<usize>, Vec<Violation>> {
+        match self {
+            Self::Groups(name) if name != WHOLE_FILE || header.iter().any(|cell| cell == name) => {
+                key_column(header, name).map(Some)
+            }
+            _ => Ok(None),
+        }
+    }
+
     /// The variables that the table may fill.
     pub(super) fn variables(self, template: &Template) -> Variables {
         match self {
@@ -81,11 +102,10 @@ impl Layout<'_> {
             check_count(records.len())?;
         }
         check_input_rows(records.len(), self.max_records())?;
-        match self {
-            Self::Rows => Ok((0..records.len()).collect()),
-            Self::List { .. } => Ok(vec![0; records.len()]),
-            Self::Groups(group_by) => {
-                let column = key_column(header, group_by)?;
+        match self.key_column(header)? {
+            None if matches!(self, Self::Rows) => Ok((0..records.len()).collect()),
+            None => Ok(vec![0; records.len()]),
+            Some(column) => {
                 let keys = records
                     .iter()
                     .map(|(_, cells)| cells.get(column).unwrap_or_default().to_owned());
@@ -119,25 +139,19 @@ impl TableReader<'_> {
         let text = values.as_deref().unwrap_or(text);
         let variables = &layout.variables(template);
         let field_names = layout.field_names(variables);
-        let sources = options.spellings();
-        let is_known = |cell: &str| {
-            loose_target(variables, cell).is_some()
-                || field_names.contains(cell)
-                || !sources.is_empty() && !cell.is_empty() && sources.contains(&canonical(cell))
-        };
-        let is_list = matches!(layout, Layout::List { .. });
-        let (text, delimiter, header) = find_header(text, &is_known, is_list)
-            // The widest row serves to report what is wrong with the mapping.
-            .or_else(|| {
-                (!options.columns.is_empty()).then(|| find_header(text, &|_| true, is_list))?
-            })
-            .ok_or_else(|| {
-                let mut error = no_header(text, variables, layout);
-                if values.is_some() {
-                    error.message += "; sheet or --sheet chooses another sheet";
-                }
-                vec![error]
-            })?;
+        let (text, delimiter, header) = self.header(text).ok_or_else(|| {
+            if let Some(number) = options.header_row {
+                let message = format!(
+                    "file row {number} names no variable; choose another row, or map its columns"
+                );
+                return vec![violation("header_row", ViolationCode::Required, message)];
+            }
+            let mut error = no_header(text, variables, layout);
+            if values.is_some() {
+                error.message += "; sheet or --sheet chooses another sheet";
+            }
+            vec![error]
+        })?;
         check_width(header.cells.len())?;
         let mut columns = Vec::from_iter(header.cells.iter().map(str::to_owned));
         let mut results = result_columns(&columns);
@@ -172,8 +186,9 @@ impl TableReader<'_> {
             .iter()
             .filter(|(_, target)| matches!(target.variable.kind, Kind::Number { .. }));
         let numeric = Vec::from_iter(numeric.map(|(index, _)| *index));
-        let other_table =
-            next_header(text, delimiter, &header, &is_known, &numeric).map(|(_, next)| next.number);
+        let other_table = self
+            .with_known(|is_known| next_header(text, delimiter, &header, is_known, &numeric))
+            .map(|(_, next)| next.number);
         let table = || {
             let below =
                 records(text, delimiter, named).skip_while(|record| record.number <= header.number);
@@ -209,9 +224,7 @@ impl TableReader<'_> {
         let mut presenter = Presenter::new(&annotations, self, &targets, &mapped, &formulas.scope);
         if let Some(presenter) = &presenter {
             let mut read = formulas.scope.read.clone();
-            if let Layout::Groups(group_by) = layout {
-                read.insert(key_column(&columns, group_by)?);
-            }
+            read.extend(layout.key_column(&columns)?);
             let rows = header.number..other_table.unwrap_or(usize::MAX);
             if let Some(message) = presenter.uncalculated(&targets, &read, rows) {
                 return Err(unreadable(&message));
@@ -303,6 +316,7 @@ impl TableReader<'_> {
         ordered.sort_by_key(|(index, _)| *index);
         let full_budget = *budget;
         let mut group: Option<Row> = None;
+        let mut local_files = LocalFiles::default();
         let mut group_index = 0;
         let mut group_start = 0;
         for (position, (index, (number, cells))) in ordered.into_iter().enumerate() {
@@ -317,7 +331,8 @@ impl TableReader<'_> {
             let presented = presenter
                 .as_mut()
                 .map(|presenter| presenter.cells(number, &targets, &cells));
-            let presented = presented.unwrap_or_default();
+            let mut presented = presented.unwrap_or_default();
+            local_files.attach(options, &targets, &cells, &mut presented);
             let pairs = targets.iter().enumerate().map(|(position, column)| {
                 let own = presented.get(position).and_then(Option::as_ref);
                 (
@@ -379,6 +394,7 @@ impl TableReader<'_> {
             },
             invalid,
             excluded: selection.excluded,
+            local_files: local_files.listed,
         })
     }
 }

@@ -223,10 +223,7 @@ pub(super) fn group_objects(
 ) -> Result<Packed<Value>, Vec<Violation>> {
     check_input_rows(rows.count(), layout.max_records())?;
     let headers = keys_of(rows)?;
-    let key = match layout {
-        Layout::Groups(group_by) => Some(key_column(&headers, group_by)?),
-        _ => None,
-    };
+    let key = layout.key_column(&headers)?;
     let mut matched = headers.clone();
     matched
         .iter_mut()

@@ -114,6 +114,7 @@ impl TableReader<'_> {
         }
         parsed.warnings.append(&mut findings.warnings);
         Ok(Reading {
+            local_files: Vec::new(),
             parsed,
             invalid,
             excluded: findings.excluded,

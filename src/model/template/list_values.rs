@@ -108,11 +108,11 @@ impl Template {
                 "rows"
             });
             let options = RowOptions {
-                group_by: None,
                 columns: written.optional("columns").unwrap_or_default(),
                 condition: written.optional(WHERE),
                 order_by: written.optional(ORDER_BY),
                 limit: written.optional("limit"),
+                ..RowOptions::default()
             };
             written.finish()?;
             // The table is read as a batch of one group.

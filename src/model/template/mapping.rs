@@ -35,6 +35,12 @@ pub struct RowOptions {
     pub order_by: Option<String>,
     /// The number of those rows to keep, or of their groups.
     pub limit: Option<usize>,
+    /// The header's row as a spreadsheet shows it, instead of the row that names the most variables.
+    pub header_row: Option<usize>,
+    /// The URL of each local file that a cell names.
+    pub files: BTreeMap<String, String>,
+    /// Whether the reading lists those cells.
+    pub lists_local_files: bool,
 }
 
 impl RowOptions {

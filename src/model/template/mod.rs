@@ -39,6 +39,7 @@ mod formulas;
 #[cfg(test)]
 mod graphics_tests;
 mod groups;
+mod header;
 mod includes;
 mod invalid_rows;
 mod item_columns;
@@ -52,6 +53,7 @@ mod list_values;
 #[cfg(test)]
 mod literal_tests;
 mod literals;
+mod local_files;
 mod manifest;
 mod mapping;
 mod marks;
@@ -105,8 +107,10 @@ pub use expression::Choices;
 pub use extremes::Extreme;
 pub use fields::Fields;
 pub use file_names::{FileName, number_duplicates};
+pub use header::Header;
 pub use includes::Included;
 pub use invalid_rows::InvalidRows;
+pub use local_files::LocalFile;
 pub use manifest::manifest_line;
 pub use mapping::{RowOptions, UnfilledFields};
 pub use media_fields::{Declarations, MediaField, Spelling, local_path, media_fields};

@@ -10,7 +10,7 @@ use super::formulas::{Formulas, Fuel, WHERE};
 use super::groups::MAX_GROUPED_ROWS;
 use super::json_rows::json_lines;
 use super::numbers::NumberReader;
-use super::{InvalidRows, Packed, ParsedRows, Row, RowOptions, Template, Values};
+use super::{InvalidRows, LocalFile, Packed, ParsedRows, Row, RowOptions, Template, Values};
 use crate::composition::{Violation, ViolationCode, Warning};
 
 /// The rows of a batch, as they were sent.
@@ -31,6 +31,8 @@ pub struct Reading<R> {
     pub invalid: InvalidRows,
     /// The number of other input rows.
     pub excluded: usize,
+    /// With [`RowOptions::lists_local_files`]: the cells of CSV that name local files.
+    pub local_files: Vec<LocalFile>,
 }
 
 /// What a table is read for.
@@ -103,10 +105,7 @@ impl<R: Default + Extend<Row>> Reading<R> {
         shared: &Values,
         options: &RowOptions,
     ) -> Result<Self, Vec<Violation>> {
-        let layout = options
-            .group_by
-            .as_deref()
-            .map_or(Layout::Rows, Layout::Groups);
+        let layout = Layout::of(options);
         let reader = TableReader {
             template,
             shared,

@@ -205,6 +205,11 @@ impl Row {
         }
     }
 
+    /// From CSV: the row number that a spreadsheet shows.
+    pub fn file_row(&self) -> Option<usize> {
+        self.csv.as_ref().map(|(number, _)| *number)
+    }
+
     /// `name` is a variable, or a field such as `slides.photo`.
     fn has_value(&self, name: &str) -> bool {
         match name.split_once('.') {
