@@ -157,7 +157,7 @@ warning_codes! {
 
     "Composition" {
         Clamped = "clamped", Warning,
-            cause: "A value was clamped to its range, `encoding.at`, `thumbnail_time` or a range of `keep` or `remove` is past the end, or an oversized JPEG was decoded at reduced size",
+            cause: "A value was clamped to its range, `encoding.at`, `thumbnail_time` or a range of `keep` or `remove` is past the end, a `source_time` is not played, or an oversized JPEG was decoded at reduced size",
             remedy: "Use a value in range, or a smaller image";
         CharsetGuessed = "charset_guessed", Warning,
             cause: "A batch's CSV is not Unicode, and was read in a guessed encoding",

@@ -18,6 +18,8 @@ use crate::composition::{Warning, WarningCode, clip_id_fields, item, member};
 /// and a dropped element's stand-in.
 pub(super) const ORIGIN: &str = "\0origin";
 pub(super) const STUB: &str = "\0stub";
+/// The fields of a relative time that need its clip to play.
+const PLAYED: [&str; 2] = ["phrase", "source_time"];
 /// A duration cannot be zero, so references to a stub's end are redirected to its start.
 pub(super) const STUB_SECONDS: f64 = 1.0;
 
@@ -389,8 +391,8 @@ impl Links {
                 time.insert("with".to_owned(), id.into());
             }
             if let Some(id) = self.point(time.get_mut("with"), false) {
-                if time.contains_key("phrase") {
-                    self.explain(&member(&path, "time"), "phrase", &id);
+                for field in PLAYED.into_iter().filter(|field| time.contains_key(*field)) {
+                    self.explain(&member(&path, "time"), field, &id);
                 }
                 self.anchors.insert(id);
             }
@@ -398,8 +400,11 @@ impl Links {
         if let Some(duration) = object.get_mut("duration") {
             let offset = duration["offset"].as_f64().unwrap_or(0.0);
             if let Some(id) = self.point(duration.get_mut("until"), true) {
-                if !duration["phrase"].is_null() {
-                    self.explain(&member(&path, "duration"), "phrase", &id);
+                for field in PLAYED
+                    .into_iter()
+                    .filter(|field| !duration[field].is_null())
+                {
+                    self.explain(&member(&path, "duration"), field, &id);
                 }
                 // A new field can double the object's capacity.
                 let fields = duration.as_object().map_or(0, Map::len);

@@ -1,4 +1,5 @@
-//! Rules for `format_source`, `phrase`, `fit_speed` and percentages of a source. They have no members, so they are collected from the JSON.
+//! Rules for `format_source`, `phrase`, `source_time`, `fit_speed` and percentages of a source. They have no members, so
+//! they are collected from the JSON.
 
 use std::collections::BTreeSet;
 
@@ -117,10 +118,6 @@ fn format_source(
     None
 }
 
-fn is_frozen(element: &Element) -> bool {
-    matches!(&element.kind, ElementKind::Video(video) if video.freeze_at.is_some())
-}
-
 fn fit_speed(element: &Element, fit: &FittedClip, request: &Value, report: &mut Report<'_>) {
     let fields = element_at(request, &fit.path);
     let path = member(&fit.path, "fit_speed");
@@ -144,7 +141,7 @@ fn fit_speed(element: &Element, fit: &FittedClip, request: &Value, report: &mut 
     let excluded = [
         element.common().stated.has("speed").then_some("speed"),
         element.has_speed_ramp().then_some("keyframes of speed"),
-        is_frozen(element).then_some("freeze_at"),
+        element.is_frozen().then_some("freeze_at"),
         element.clip().and_then(Clip::cut_field),
     ];
     for other in excluded.into_iter().flatten() {
@@ -185,27 +182,40 @@ fn phrases(composition: &Composition, request: &Value, report: &mut Report<'_>) 
                 "occurrence requires phrase",
             );
         }
-        let text = fields["phrase"].as_str()?.to_owned();
+        let text = fields["phrase"].as_str();
+        let source_time = fields["source_time"].as_f64();
+        if text.is_some() == source_time.is_some() {
+            if text.is_some() {
+                let message = "source_time cannot be combined with phrase; remove one";
+                report.violation(
+                    &member(&path, "source_time"),
+                    ViolationCode::Conflict,
+                    message,
+                );
+            }
+            return None;
+        }
         let relation = Relation::ALL
             .into_iter()
             .find(|relation| fields[relation.name()].is_string())?;
-        let mut clip = None;
-        if used.contains(&time) {
-            let element = composition.element(fields[relation.name()].as_str()?)?;
-            if let Some(reason) = without_speech(element) {
-                report.violation(&member(&path, "phrase"), ViolationCode::Conflict, reason);
-            }
-            clip = Some(element.index);
-        }
-        Some(Phrase {
+        let mut phrase = Phrase {
             time,
             path,
-            clip,
+            clip: None,
             relation,
-            text,
+            text: text.unwrap_or_default().to_owned(),
             occurrence: occurrence.map(usize::from),
             offset: fields["offset"].as_f64().unwrap_or(0.0),
-        })
+            source_time,
+        };
+        if used.contains(&time) {
+            let element = composition.element(fields[relation.name()].as_str()?)?;
+            if let Some(reason) = unplayable(element, phrase.field()) {
+                report.violation(&phrase.field_path(), ViolationCode::Conflict, reason);
+            }
+            phrase.clip = Some(element.index);
+        }
+        Some(phrase)
     };
     times
         .chain([Unknown::OutputEnd])
@@ -213,16 +223,18 @@ fn phrases(composition: &Composition, request: &Value, report: &mut Report<'_>) 
         .collect()
 }
 
-/// Why an element cannot speak a phrase.
-fn without_speech(element: &Element) -> Option<&'static str> {
+/// Why an element cannot play what `field` refers to.
+fn unplayable(element: &Element, field: &str) -> Option<String> {
     if element.clip().is_none() {
-        Some("phrase requires the id of a video or audio element")
-    } else if is_frozen(element) {
-        Some("phrase cannot refer to a video with freeze_at")
+        Some(format!(
+            "{field} requires the id of a video or audio element"
+        ))
+    } else if element.is_frozen() {
+        Some(format!("{field} cannot refer to a video with freeze_at"))
     } else if !element.is_visible() {
-        Some(
-            "the clip has visible: false; to use its words without playing it, use a muted audio element",
-        )
+        Some(format!(
+            "the clip has visible: false; to use it for {field} without playing it, use a muted audio element"
+        ))
     } else {
         None
     }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::composition::fields::adapters::Array;
-use crate::composition::fields::numbers::{Integer, Number};
+use crate::composition::fields::numbers::{Integer, Number, Seconds};
 use crate::composition::fields::object::object;
 use crate::composition::fields::spelled::{NAME, PHRASE};
 
@@ -37,6 +37,8 @@ object! {
         phrase = PHRASE;
         /// Which match of `phrase` in the clip, 1 to 10,000. Defaults to the first.
         occurrence = OCCURRENCE;
+        /// Seconds into the source of the video or audio element. Starts when those are played. Excludes `phrase`.
+        source_time = Seconds::MOMENT;
     }
 
     /// A multiple of another element's duration.
@@ -60,6 +62,8 @@ object! {
         phrase = PHRASE;
         /// Which match of `phrase` in the clip, 1 to 10,000. Defaults to the first that ends after this element starts.
         occurrence = OCCURRENCE;
+        /// Seconds into the source of the video or audio element. Ends when those are played. Excludes `phrase`.
+        source_time = Seconds::MOMENT;
     }
 
     /// Lowers an element's audio while others are audible.

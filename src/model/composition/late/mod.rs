@@ -1,4 +1,5 @@
-//! Late values: `format_source`, `phrase`, `fit_speed` and percentages of a source. They stand for numbers that only the sources know.
+//! Late values: `format_source`, `phrase`, `source_time`, `fit_speed` and percentages of a source. They stand for numbers
+//! that only the sources know.
 //!
 //! A request with them is validated with stand-ins. Once its sources are probed, the numbers are written into its JSON,
 //! which is validated again. The plan and every later stage therefore see an ordinary composition.
@@ -78,7 +79,7 @@ impl Point {
     }
 }
 
-/// A time that is relative to spoken words.
+/// A time that is relative to what a clip plays: spoken words, or a time of its source.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Phrase {
     pub(crate) time: Unknown,
@@ -90,6 +91,9 @@ pub(crate) struct Phrase {
     pub(crate) text: String,
     pub(crate) occurrence: Option<usize>,
     pub(crate) offset: f64,
+    /// Seconds of the source, which stand in place of `text`.
+    #[serde(default)]
+    pub(crate) source_time: Option<f64>,
 }
 
 /// The field that names a phrase's clip.
@@ -132,14 +136,27 @@ impl Phrase {
         let element = self
             .time
             .element()
-            .filter(|_| self.relation != Relation::Until)?;
+            .filter(|_| self.relation != Relation::Until && self.has_words())?;
         composition
             .ancestors(&composition.elements[element])
             .find(|parent| !parent.is_open_box())
     }
 
+    /// Whether it needs the words of its clip.
+    pub(crate) fn has_words(&self) -> bool {
+        self.source_time.is_none()
+    }
+
+    pub(crate) fn field(&self) -> &'static str {
+        if self.has_words() {
+            "phrase"
+        } else {
+            "source_time"
+        }
+    }
+
     pub(crate) fn field_path(&self) -> String {
-        format!("{}.phrase", self.path)
+        format!("{}.{}", self.path, self.field())
     }
 }
 

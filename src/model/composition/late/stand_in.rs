@@ -36,6 +36,10 @@ impl Element {
         }
     }
 
+    pub(crate) fn is_frozen(&self) -> bool {
+        matches!(&self.kind, ElementKind::Video(video) if video.freeze_at.is_some())
+    }
+
     /// Whether it only asks for the transcript of a phrase, whose path it has.
     pub(crate) fn is_stand_in(&self) -> bool {
         self.path().ends_with(".phrase")
@@ -113,7 +117,7 @@ impl LateFields {
 /// A text that transcribes the phrase's clip, if that has no captions. It has no duration, so it extends nothing.
 fn missing_captions(composition: &Composition, phrase: &Phrase) -> Option<Element> {
     let clip = &composition.elements[phrase.clip?];
-    if captions_of(composition, clip).is_some() {
+    if !phrase.has_words() || captions_of(composition, clip).is_some() {
         return None;
     }
     let fields = json!({"transcript_source": clip.common().id});

@@ -40,6 +40,10 @@ pub struct ElementSpan {
     pub start: f64,
     /// End time in seconds.
     pub end: f64,
+    /// For video and audio: what it plays, in a loop its first pass. Each part has a constant speed, and is its start and end
+    /// on the output's timeline, then in the source.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<[f64; 4]>,
 }
 
 /// An element in a frame.
@@ -99,6 +103,7 @@ impl Timeline {
                     variants: Vec::new(),
                     start: start.as_f64(),
                     end: end.as_f64(),
+                    parts: self.played_parts(element).unwrap_or_default(),
                 });
                 self.add_spans(Some(element.index), spans);
             }

@@ -95,6 +95,43 @@ impl Timeline {
         }
     }
 
+    /// The value of [`super::boxes::ElementSpan::parts`].
+    pub(crate) fn played_parts(&self, element: &Element) -> Option<Vec<[f64; 4]>> {
+        let clip = element.clip().filter(|_| !element.is_frozen())?;
+        let in_point = self.in_point(element, clip);
+        let pass = self.elapsed(element, clip, self.out_point(element, clip)? - in_point);
+        let length = self.played_length(element, clip)?.min(pass);
+        let cuts = self
+            .pieces(element)
+            .iter()
+            .map(|&(at, _)| self.elapsed(element, clip, at - in_point));
+        let steps = self
+            .ramps
+            .get(&element.index)
+            .into_iter()
+            .flat_map(|ramp| &ramp.0);
+        let changes = cuts.chain(steps.map(|step| MediaTime::from_f64(step.time)));
+        let mut edges: Vec<MediaTime> = changes.filter(|time| *time < length).collect();
+        edges.extend([MediaTime::ZERO, length]);
+        edges.sort_unstable();
+        edges.dedup();
+        let start = element.common().time;
+        let cut_time = |elapsed| in_point + self.played(element, clip, elapsed);
+        let parts = edges.array_windows().map(|&[from, to]| {
+            // At an edge, rounding could choose the neighbouring piece.
+            let middle = cut_time((from + to).times(0.5));
+            let removed = self.uncut(element, middle) - middle;
+            [
+                start + from,
+                start + to,
+                cut_time(from) + removed,
+                cut_time(to) + removed,
+            ]
+            .map(MediaTime::as_f64)
+        });
+        Some(parts.collect())
+    }
+
     /// The parts of a clip's first `length` that have audio, because their speed is constant and from 0.25 to 4: their
     /// start and end from the element's start, and their speed.
     pub(crate) fn audible_parts(

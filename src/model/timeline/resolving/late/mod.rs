@@ -9,6 +9,9 @@ mod phrase_tests;
 mod phrases;
 mod played_words;
 mod shares;
+#[cfg(test)]
+mod source_time_tests;
+mod source_times;
 mod speed;
 #[cfg(test)]
 mod tests;
@@ -152,7 +155,12 @@ fn settle_all<'a>(
         if let Some((phrase, seconds)) =
             own.find(|(phrase, _)| phrase.time == time && phrase.clip.is_some())
         {
-            let value = phrases.resolve(timeline, phrase, warnings)?;
+            let value = if phrase.has_words() {
+                phrases.resolve(timeline, phrase, warnings)?
+            } else {
+                source_times::resolve(timeline, phrase, &requested)
+                    .ok_or_else(|| timeline.unresolved(time))?
+            };
             if phrase.relation == Relation::Until {
                 timeline.settle(time, value, warnings)?;
                 *seconds = value.max(timeline.time_of(1)).as_f64();
@@ -171,6 +179,9 @@ fn settle_all<'a>(
         {
             speed::apply(timeline, fit, listen);
         }
+    }
+    for phrase in &fields.phrases {
+        warnings.extend(source_times::missed(timeline, phrase, &requested));
     }
     for fit in &fields.fits {
         let clip = timeline.composition.elements[fit.element].clip();

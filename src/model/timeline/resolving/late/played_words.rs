@@ -34,11 +34,12 @@ pub(super) fn of_clips(
     missing: &mut Missing,
 ) -> Result<BTreeMap<usize, PlayedWords>, ResolveError> {
     let mut clips = BTreeMap::new();
-    if fields.phrases.is_empty() {
+    let spoken = || fields.phrases.iter().filter(|phrase| phrase.has_words());
+    if spoken().next().is_none() {
         return Ok(clips);
     }
     let timeline = untimed(timeline);
-    for clip in fields.phrases.iter().filter_map(|phrase| phrase.clip) {
+    for clip in spoken().filter_map(|phrase| phrase.clip) {
         if !clips.contains_key(&clip)
             && let Some((element, text)) =
                 captions_of(&timeline.composition, &timeline.composition.elements[clip])

@@ -404,6 +404,26 @@ fn bad_late_values_are_rejected_by_field() {
             with(phrase(), json!({"id": "clip"})),
             "elements[1].duration.phrase",
         ),
+        (
+            json!({}),
+            at(&json!({"with": "clip", "source_time": -1})),
+            "elements[1].time.source_time",
+        ),
+        (
+            json!({}),
+            until("a", json!({"source_time": 1})),
+            "elements[1].duration.source_time",
+        ),
+        (
+            json!({"visible": false}),
+            at(&json!({"with": "clip", "source_time": 1})),
+            "elements[1].time.source_time",
+        ),
+        (
+            json!({"time": {"with": "clip", "source_time": 1}}),
+            plain(),
+            "elements[0].time",
+        ),
         (json!({"in_point": "101%"}), plain(), "elements[0].in_point"),
         (
             json!({"in_point": "50%", "out_point": "50%"}),
