@@ -184,7 +184,8 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
   const badge = (await draft(page)).elements[3];
   expect(badge.name).toBe("Badge");
-  expect(Number(/else ([\d.]+)/.exec(badge.y)[1])).toBeGreaterThan(25);
+  expect(badge.variants).toMatchObject([{ if: "ratio == '9:16'" }]);
+  expect(Number(/else ([\d.]+)/.exec(badge.variants[0].y)[1])).toBeGreaterThan(25);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });

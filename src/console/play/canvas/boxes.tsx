@@ -5,8 +5,8 @@
 import type { CSSProperties, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../../shared/format";
-import { nudge } from "../commands/align";
-import { grabbed, moverOf, moversOf, obstacleOf, selectable, withPlace } from "../commands/flow";
+import { nudge, place } from "../commands/align";
+import { grabbed, moverOf, moversOf, obstacleOf, selectable } from "../commands/flow";
 import {
   type Handle,
   type Outcome,
@@ -74,7 +74,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
   const [reframed, setReframed] = useState<string>();
   useLayoutEffect(() => setReframed(undefined), [store.selected.value]);
   const frame = preview.frame.value;
-  const placements = preview.placements.value;
+  let placements = preview.placements.value;
   const selection = store.selection.value;
   const copiesOf = (path: string): Placement[] => placements.filter(({ box }) => box.path === path);
   const copies = selection.length === 1 ? copiesOf(store.selected.value) : [];
@@ -112,7 +112,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     function onEnd(pointer: Pointer): void {
       const outcome = outcomeOf(pointer);
       if (held.length > 1) run(nudge(placements, paths, outcome.move([0, 0])));
-      else run(({ text, selected }) => ({ text: withPlace(text, placement, outcome.fields), selected }));
+      else run(place(placement, outcome.fields));
       if (outcome.isPan && outcome.fields.focus)
         setPanned({ ...outcome, frame: preview.frame.value, step: store.present.value.id });
       const note = outcome.isPan ? REFRAMING : !handle && obstacleOf(placement);
@@ -137,8 +137,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     return {
       onMove: (pointer) => setGesture(pointer && outcomeOf(pointer)),
       onEnd(pointer) {
-        const { fields } = outcomeOf(pointer);
-        run(({ text, selected }) => ({ text: withPlace(text, placement, fields), selected }));
+        run(place(placement, outcomeOf(pointer).fields));
       },
     };
   }
@@ -152,11 +151,15 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     }
     drag(down, { onMove: (pointer) => setMarquee(pointer && areaOf(pointer)), onEnd, onClick });
   }
-  function press(down: PointerEvent, pressed: Placement): void {
+  function press(down: PointerEvent, clicked: Placement): void {
+    ui.copyIndex.value = copiesOf(clicked.box.path).indexOf(clicked);
+    // That copy may have other variants than the previous one.
+    const index = placements.indexOf(clicked);
+    placements = preview.placements.value;
+    const pressed = placements[index] ?? clicked;
     const target = grabbed(placements, pressed, selection);
     const { path } = target.box;
     const wasSelected = selection.includes(path);
-    ui.copyIndex.value = copiesOf(pressed.box.path).indexOf(pressed);
     if (isAdding(down)) return startMarquee(down, () => toggle(path));
     if (target.fillsCanvas && !urlOf(target) && !down.altKey) return startMarquee(down, () => select([path]));
     select(wasSelected ? selection : [path]);
@@ -199,9 +202,11 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
         onPointerDown={(event) => event.target === event.currentTarget && startMarquee(event, () => select([]))}
       >
         {placements.map((placement, index) => {
-          const { path, corners } = placement.box;
+          const { path, corners, parts = [] } = placement.box;
           const isSelected = selection.includes(path);
-          return (
+          // A use that fills the canvas is taken by what it draws.
+          const drawn = isSolid(placement) ? [] : parts;
+          return [
             <polygon
               points={pointsOf(corners).join(" ")}
               data-index={index}
@@ -214,8 +219,18 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
               onDblClick={() => open(placement)}
             >
               <title>{labelOf(placement.element)}</title>
-            </polygon>
-          );
+            </polygon>,
+            ...drawn.map((part) => (
+              <polygon
+                points={pointsOf(part).join(" ")}
+                data-index={index}
+                data-solid
+                onPointerDown={(event) => press(event, placement)}
+              >
+                <title>{labelOf(placement.element)}</title>
+              </polygon>
+            )),
+          ];
         })}
         {extent && <path class="extent" d={`M${cornersOf(extent).join(" ")}Z`} />}
         {gesture?.guides.map(({ axis, line }) => (

@@ -17,6 +17,7 @@ import { Timeline } from "../timeline/timeline";
 import { IconButton } from "../widgets/icons";
 import { Boxes } from "./boxes";
 import { useDraft } from "./draft";
+import { ShapeStrip } from "./shapes";
 import { TextEditor } from "./typing";
 
 /** The work that previews leave to a render, by warning. */
@@ -113,37 +114,40 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
       <div class="stack stage">
         {children}
         <Alert error={failure ?? draft.error} />
-        <div
-          ref={view}
-          class="frame"
-          aria-busy={!hasErrors && (!preview.isCurrent.value || frame?.time !== time)}
-          data-stale={hasErrors}
-          tabIndex={-1}
-          onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}
-          style={{ "--ratio": canvas && canvas.width / canvas.height }}
-        >
-          {frame ? (
-            <img src={frame.url} alt="Preview" />
-          ) : (
-            <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
-          )}
-          {isPlaying && draft.url ? (
-            <Playback
-              url={draft.url}
-              from={played}
-              onTime={(time) => setPlayed((played) => (played === undefined ? played : time))}
-              onError={(message) => {
-                setFailure(new ApiError(message));
-                pause();
-              }}
-            />
-          ) : (
-            layout && <Boxes layout={layout} />
-          )}
-          {ui.typing.value && <TextEditor key={ui.typing.value} path={ui.typing.value} />}
-          {layout?.elements.length === 0 && (
-            <p class="hint">Drop your clips, photos and music here, or use Add file.</p>
-          )}
+        <div class="views">
+          <div
+            ref={view}
+            class="frame"
+            aria-busy={!hasErrors && (!preview.isCurrent.value || frame?.time !== time)}
+            data-stale={hasErrors}
+            tabIndex={-1}
+            onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}
+            style={{ "--ratio": canvas && canvas.width / canvas.height }}
+          >
+            {frame ? (
+              <img src={frame.url} alt="Preview" />
+            ) : (
+              <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
+            )}
+            {isPlaying && draft.url ? (
+              <Playback
+                url={draft.url}
+                from={played}
+                onTime={(time) => setPlayed((played) => (played === undefined ? played : time))}
+                onError={(message) => {
+                  setFailure(new ApiError(message));
+                  pause();
+                }}
+              />
+            ) : (
+              layout && <Boxes layout={layout} />
+            )}
+            {ui.typing.value && <TextEditor key={ui.typing.value} path={ui.typing.value} />}
+            {layout?.elements.length === 0 && (
+              <p class="hint">Drop your clips, photos and music here, or use Add file.</p>
+            )}
+          </div>
+          <ShapeStrip />
         </div>
         <div class="row transport">
           <IconButton

@@ -2,11 +2,14 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { isWithin, steps } from "../document/composition";
+import { flattened, restored } from "../document/flat";
 import { type Vector, add, cornersOf, mapping, pointsOf, quadOf, scaled, times } from "../document/geometry";
 import { withFields, without } from "../document/json";
+import { keptIn } from "../document/kept";
 import type { Box } from "../document/layout";
 import { fetchImage } from "../state/images";
 import { type Frame, frameRequest } from "../state/preview";
+import * as store from "../state/store";
 
 /** Two JPEG frames differ by about this much where they show the same, summed over the channels. */
 const NOISE = 24;
@@ -35,10 +38,12 @@ function pixelsOf(image: CanvasImageSource, { width, height }: ImageBitmap): Ima
 }
 
 async function layersOf(frame: Frame, image: HTMLImageElement, paths: string[]): Promise<Layers> {
-  const text = paths.reduce(
+  const kept = keptIn(frame.composition, frame, store.viewpoint.value);
+  const hidden = paths.reduce(
     (text, path) => withFields(without(text, [...steps(path), "keyframes", "opacity"]), steps(path), { opacity: 0 }),
-    frame.text,
+    flattened(frame.text, kept),
   );
+  const text = restored(hidden, frame.text, kept, { reach: "automatic" });
   const plate = await createImageBitmap(
     await fetchImage("v1/preview", frameRequest(text, frame.values, frame.time, frame.width)),
   );

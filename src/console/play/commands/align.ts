@@ -1,5 +1,5 @@
 /** Commands that nudge, align and distribute the selection. Distances are in canvas pixels. */
-import { parse } from "../document/composition";
+import { type Values, parse } from "../document/composition";
 import {
   AXES,
   type Axis,
@@ -28,7 +28,7 @@ export const ALIGNMENTS = {
 export type Alignment = keyof typeof ALIGNMENTS;
 
 function moved({ text, selected }: Context, movers: Placement[], distanceOf: (mover: Placement) => Vector): Edit {
-  const edit: Edit = { text, selected };
+  const edit: Edit = { text, selected, kind: "gesture" };
   for (const mover of movers) {
     const by = toBasis(mover.axes, distanceOf(mover));
     edit.text = withPlace(edit.text, mover, positionFields(mover, by));
@@ -43,6 +43,11 @@ export function placementsFor(context: Context): Placement[] {
   if (!context.selection.every((path) => placements.some(({ box }) => box.path === path)))
     throw new Error("Move the playhead to a time at which every selected element shows.");
   return placements;
+}
+
+/** Writes the fields of a drag, a resize or a rotation. */
+export function place(placement: Placement, fields: Values): Command {
+  return ({ text, selected }) => ({ text: withPlace(text, placement, fields), selected, kind: "gesture" });
 }
 
 export function nudge(placements: Placement[], selection: string[], by: Vector): Command {

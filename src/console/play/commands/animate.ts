@@ -97,6 +97,7 @@ export function addKeyframe(context: Context): Edit {
   return validated(context, {
     text,
     selected,
+    kind: "gesture",
     note: "Move the playhead, and drag the element or change a field marked ◆.",
   });
 }
@@ -113,7 +114,11 @@ export function removeKeyframe(context: Context): Edit {
     else text = withValue(without(text, trackAt(selected, name)), [...steps(selected), name], track[0]?.value);
   }
   const keyframes = [...steps(selected), "keyframes"];
-  return { text: nodeAt(text, keyframes)?.children?.length ? text : without(text, keyframes), selected };
+  return {
+    text: nodeAt(text, keyframes)?.children?.length ? text : without(text, keyframes),
+    selected,
+    kind: "gesture",
+  };
 }
 
 /** Both times are those of the output. */
@@ -131,5 +136,5 @@ export function moveKeyframe(context: Context, path: string, from: number, to: n
       throw new Error("A keyframe cannot pass its neighbours.");
     text = withValue(text, [...trackAt(path, name), index, "time"], timeIn(track, { ...source, elapsed }));
   }
-  return { text, selected: path, time: from + elapsed - source.elapsed };
+  return { text, selected: path, kind: "gesture", time: from + elapsed - source.elapsed };
 }

@@ -5,6 +5,7 @@ import { type Values, elementsOf, isWithin, parentOf, parse, steps } from "../do
 import { nodeAt, withValue, without } from "../document/json";
 import type { Layout } from "../document/layout";
 import { successorsOf } from "../document/matching";
+import type { Reach } from "../document/targets";
 
 export interface Inspection {
   /** An estimate until the server has responded, and if it has rejected the composition. */
@@ -15,6 +16,7 @@ export interface Inspection {
 }
 
 export interface Context {
+  /** Its elements have their effective fields: see `effective.ts`. */
   text: string;
   selection: string[];
   /** The last of `selection`, or "". */
@@ -31,6 +33,10 @@ export interface Edit {
   selected: string;
   /** Replaces `selected` with any number of elements. */
   selection?: string[];
+  /** Only for an edit that leaves every element at its path. It may then be for one shape, or for all. */
+  kind?: "gesture" | "field";
+  /** Replaces the reach that the user has chosen. */
+  reach?: Reach;
   /** Changes the entered values. */
   enter?: (entered: Values) => Values;
   /** Tells the user what else has changed. */

@@ -19,6 +19,7 @@ import { inheritedValue } from "../document/fields";
 import { linesOf } from "../document/geometry";
 import { withFields } from "../document/json";
 import type { Layout } from "../document/layout";
+import { isClosed } from "../document/layers";
 import { placementsOf } from "../document/placement";
 import { inserted } from "./arrange";
 import { type Command, type Context, type Edit, layoutOf, rounded, spanOf } from "./command";
@@ -102,7 +103,8 @@ export function sceneInView(context: Context): string {
   const shown = elements.filter(
     ({ path, start, end }) => clips.has(path) && start <= context.time && (context.time < end || end >= duration),
   );
-  return shown.findLast(({ path }) => clips.get(path)?.type === "scene")?.path ?? "";
+  const path = shown.findLast(({ path }) => clips.get(path)?.type === "scene")?.path ?? "";
+  return isClosed(parse(context.text), clips.get(path)) ? "" : path;
 }
 
 /** Scenes are pages: `add` gets the one in view as its selection, unless that is within it already. */
@@ -153,7 +155,8 @@ export function withPreset(context: Context, preset: Element): Edit {
 export function added(text: string, selected: string, preset: Element): Edit {
   const composition = parse(text);
   const elements = elementsOf(composition);
-  const parent = isContainer(elements.get(selected)) ? selected : parentOf(selected);
+  const takesChildren = isContainer(elements.get(selected)) && !isClosed(composition, elements.get(selected));
+  const parent = takesChildren ? selected : parentOf(selected);
   const container = elements.get(parent) ?? composition;
   const siblings = [...childrenOf(composition, parent).values()];
   const element = { ...preset };

@@ -39,19 +39,25 @@ function scopesOf(composition: Composition, path: string): Values[] {
   return ["", ...scenesAbove(path), path].reverse().map((one) => containerAt(composition, one) ?? {});
 }
 
-/** The variables that a formula reads, also through `let` and `repeat`. */
-export function variablesIn(composition: Composition, path: string, formula: string): string[] {
-  const namesIn = (expression: string): string[] =>
+/** The names that a formula reads. One from `let` stands for those that it reads, and a repeat's item adds its list's. */
+export function namesIn(composition: Composition, path: string, formula: string): string[] {
+  const wordsIn = (expression: string): string[] =>
     expression.replace(/'[^']*'|[.|]\s*\w+/g, " ").match(new RegExp(NAME, "gu")) ?? [];
-  const names = new Set(formula.match(/\{\{.*?\}\}/gs)?.flatMap(namesIn));
+  const names = new Set(formula.match(/\{\{.*?\}\}/gs)?.flatMap(wordsIn));
   // The loop also visits the names that it adds.
   for (const name of names) {
     for (const scope of scopesOf(composition, path)) {
       const definition = valueAt(scope, valueAt(scope, ["repeat", "as"]) === name ? ["repeat", "over"] : ["let", name]);
-      for (const used of namesIn(asText(definition))) names.add(used);
+      for (const used of wordsIn(asText(definition))) names.add(used);
     }
   }
-  return [...names].filter((name) => isObject(composition.variables?.[name]));
+  const isLet = (name: string): boolean => scopesOf(composition, path).some((scope) => valueAt(scope, ["let", name]));
+  return [...names].filter((name) => isObject(composition.variables?.[name]) || !isLet(name));
+}
+
+/** The variables that a formula reads, also through `let` and `repeat`. */
+export function variablesIn(composition: Composition, path: string, formula: string): string[] {
+  return namesIn(composition, path, formula).filter((name) => isObject(composition.variables?.[name]));
 }
 
 /** `field` has `formula` in the element at `path`. A filter formats a text, but makes any other value a different one. */

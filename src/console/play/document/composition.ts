@@ -60,7 +60,7 @@ export function labelOf(element?: Element): string {
   // A generated ID, such as `text-2` or `scene-2`, says less than the text.
   const id = asText(element?.id).replace(heading ? /^scene(-\d+)?$/ : /^text(-\d+)?$/, "");
   const kind = heading ? `scene: ${heading}` : element?.type;
-  return [element?.name, id, element?.text, kind].map(asText).find(Boolean) ?? "element";
+  return [element?.name, id, element?.text, element?.use, kind].map(asText).find(Boolean) ?? "element";
 }
 
 function firstTextOf(container: Element): string | undefined {

@@ -79,7 +79,8 @@ function movedBoxes(
     const move: Move = outer ? (point) => outer(own.move(point)) : own.move;
     moves.set(path, move);
     const position = perAxis((axis) => (box.position[axis] ?? 0) + own.by[axis]);
-    return [{ ...box, path, position, corners: pointsOf(box.corners).flatMap(move) }];
+    const moved = (corners: number[]): number[] => pointsOf(corners).flatMap(move);
+    return [{ ...box, path, position, corners: moved(box.corners), parts: box.parts?.map(moved) }];
   });
 }
 

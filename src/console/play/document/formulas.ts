@@ -42,6 +42,14 @@ export function resolved<T extends Values>(written: T, branches: Branches = {}):
   return { ...written, ...Object.fromEntries(fields) };
 }
 
+/** The literal that `withBranch` has changed or added, if `after` is such a formula. */
+export function changedLiteral(before: unknown, after: unknown): unknown {
+  const previous = literalsOf(before);
+  return literalsOf(after).find(
+    ({ value }, index) => value !== previous[index]?.value && withBranch(before, index, value) === after,
+  )?.value;
+}
+
 /** What to write so that a field amounts to `value`: the changed formula, or else `value` itself. */
 export function withBranch(formula: unknown, index: number | undefined, value: unknown): unknown {
   const text = asText(formula);

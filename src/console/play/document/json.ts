@@ -26,10 +26,41 @@ function gapBefore(text: string, node: Node): string {
   return text.slice(text.slice(0, node.offset).trimEnd().length, node.offset) || " ";
 }
 
+/** Applies changes that do not overlap. */
+export function withChanges(text: string, changes: Change[]): string {
+  return changes.toSorted((one, other) => other.from - one.from).reduce(apply, text);
+}
+
+/** The changes that set fields of an object to JSON texts, and remove those that are `undefined`. */
+export function fieldChanges(text: string, object: Node, sources: Map<string, string | undefined>): Change[] {
+  const fields = object.children ?? [];
+  const nameOf = (field: Node): string => String(field.children?.[0]?.value);
+  const stays = (field: Node): boolean => !sources.has(nameOf(field)) || sources.get(nameOf(field)) !== undefined;
+  const changes = fields.flatMap((field, index): Change[] => {
+    const source = sources.get(nameOf(field));
+    const value = field.children?.[1];
+    if (stays(field)) return value && source ? [{ from: value.offset, to: endOf(value), insert: source }] : [];
+    const previous = fields[index - 1];
+    if (previous && fields.slice(0, index).some(stays))
+      return [{ from: endOf(previous), to: endOf(field), insert: "" }];
+    return [{ from: field.offset, to: fields[index + 1]?.offset ?? endOf(field), insert: "" }];
+  });
+  const last = fields.at(-1);
+  const added = [...sources]
+    .filter(([name, source]) => source !== undefined && !fields.some((field) => nameOf(field) === name))
+    .map(([name, source]) => `,${last ? gapBefore(text, last) : ""}${JSON.stringify(name)}: ${source}`);
+  const end = last ? endOf(last) : object.offset + 1;
+  return [...changes, { from: end, to: end, insert: added.join("").slice(fields.some(stays) ? 0 : 1) }];
+}
+
+export function sourceOfNode(text: string, node: Node): string {
+  return text.slice(node.offset, endOf(node));
+}
+
 /** The value at `path` as it is written. */
 export function sourceAt(text: string, path: JSONPath): string {
   const node = nodeAt(text, path);
-  return node ? text.slice(node.offset, endOf(node)) : "";
+  return node ? sourceOfNode(text, node) : "";
 }
 
 /** Sets a value. A new field or item follows the last one. */

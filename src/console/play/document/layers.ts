@@ -10,6 +10,7 @@ import {
   childPath,
   isObject,
   pathOf,
+  steps,
   valueAt,
   variableIn,
 } from "./composition";
@@ -97,7 +98,9 @@ export function layersOf(composition: Composition, item: Values, path: string): 
 }
 
 export function applying(layers: Layer[], kept: string[] = []): Layer[] {
-  return layers.filter(({ variant, path }) => !variant || kept.includes(path));
+  // A path has several spellings.
+  const locations = kept.map((path) => pathOf(steps(path)));
+  return layers.filter(({ variant, path }) => !variant || locations.includes(pathOf(steps(path))));
 }
 
 /** A field that a layer removes is null. */

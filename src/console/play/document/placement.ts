@@ -33,7 +33,7 @@ const ALIGNMENTS: Record<string, number> = { left: 0, start: 0, top: 0, right: 1
 
 export interface Placement {
   box: Box;
-  /** As it is written, with the literals that its conditions choose. */
+  /** Its effective fields, with the literals that its conditions choose. */
   element: Element;
   layout: Layout;
   /** The movement on the canvas for one pixel of `x`, and of `y`. */
@@ -77,11 +77,11 @@ export function isGroup(element?: Element): boolean {
 }
 
 /** Whether a click on it means it. One on a transparent layout or scene means what is behind that. */
-export function isSolid({ element, fillsCanvas }: Placement): boolean {
+export function isSolid({ box, element, fillsCanvas }: Placement): boolean {
   return (
     !isContainer(element) ||
     Boolean(element.background_color ?? element.border_width ?? element.backdrop_blur) ||
-    (isGroup(element) && !fillsCanvas)
+    ((isGroup(element) || box.parts !== undefined) && !fillsCanvas)
   );
 }
 

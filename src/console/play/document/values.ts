@@ -1,9 +1,10 @@
 /** Which values apply to the preview, to a batch and to one of its rows. */
 import { type Composition, type Values, type Variable, elementsOf, variableIn } from "./composition";
+import { effective } from "./layers";
 
 /** The example's captions say what the example's audio says, so other audio empties them. */
 export function withoutStaleCaptions(template: Composition | undefined, entered: Values): Values {
-  const elements = [...elementsOf(template).values()];
+  const elements = [...elementsOf(template && effective(template)).values()];
   const speaks = elements.filter(({ type, loop, muted }) => ["video", "audio"].includes(type) && !loop && !muted);
   if (!speaks.some(({ source_url }) => entered[variableIn(source_url)])) return entered;
   const captions = elements.map(({ captions_url }) => variableIn(captions_url));

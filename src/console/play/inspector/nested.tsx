@@ -4,12 +4,13 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { plural } from "../../shared/format";
 import { withSeed } from "../commands/seeds";
-import { type Values, asText, isObject } from "../document/composition";
+import { type Values, asText, isObject, steps } from "../document/composition";
 import { type Field, entryOf, fieldsIn, groupSchemaOf } from "../document/fields";
 import { withItemMoved, withValue, without } from "../document/json";
 import { matches, wordsOf } from "../document/labels";
 import { IconButton } from "../widgets/icons";
 import { type Panel, Property, type PropertyProps, change, errorsAt } from "./property";
+import { OriginMark } from "./reach";
 
 const ITEMS_PER_PAGE = 50;
 /** These start unfolded. */
@@ -107,6 +108,7 @@ function Entry(props: PropertyProps & { isNew?: boolean }): JSX.Element {
             {typeof index === "number" ? `${index + 1}.` : label} <span class="muted">{summaryOf(value)}</span>
           </button>
         )}
+        {location.length === steps(panel.selected).length + 1 && <OriginMark path={panel.selected} name={field.name} />}
         {typeof index === "number" && index > 0 && (
           <IconButton
             icon="up"

@@ -1,23 +1,32 @@
 /** The composition's errors and warnings. A click selects the element, and its place in the JSON. */
 import type { JSX } from "preact";
 import { plural } from "../../shared/format";
+import { showShape } from "../canvas/shapes";
 import { labelOf } from "../document/composition";
 import { elementAt } from "../document/json";
 import type { Diagnostic } from "../state/diagnostics";
 import { focus } from "../state/dispatch";
 import { checked } from "../state/preview";
+import { otherShapes } from "../state/shapes";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { Group, groupBy } from "../widgets/warnings";
 import { cursorRequest } from "./json-pane";
 
-const ELEMENT_PATH = /elements\[\d+\](\.elements\[\d+\])*/g;
+/** Not the end of a path in a definition. */
+const ELEMENT_PATH = /(?<!\.)elements\[\d+\](\.elements\[\d+\])*/g;
 
 export function ProblemList(): JSX.Element {
   const { text, diagnostics = [] } = checked.value ?? {};
   const elements = store.elements.value;
-  function jump(offset: number, source: string): void {
-    focus(elementAt(text ?? "", offset));
+  const others = otherShapes.value;
+  const shown = store.shapes.value?.current.label;
+  const hasNone = diagnostics.length === 0 && others.every(({ problems }) => !problems.length);
+  const verdict = others.every(({ isChecked }) => isChecked) ? "No problems." : `No problems in ${shown}.`;
+  function jump({ from: offset, source = "", message }: Diagnostic, within = text): void {
+    // A problem in a definition names its use.
+    const use = source.startsWith("define") ? message.match(ELEMENT_PATH)?.at(-1) : undefined;
+    focus(use ?? elementAt(within ?? "", offset));
     ui.showPane(source.startsWith("values") ? "Variables" : "Properties");
     // No panel can correct the syntax.
     if (!store.composition.value) {
@@ -28,27 +37,37 @@ export function ProblemList(): JSX.Element {
   }
   const withLabels = (text: string): string =>
     text.replace(ELEMENT_PATH, (path) => (elements.has(path) ? `“${labelOf(elements.get(path)).slice(0, 30)}”` : path));
-  const entry = ({ from, severity, source = "", message }: Diagnostic): JSX.Element => (
-    <button class={severity === "error" ? "bad" : "warn"} title={source} onClick={() => jump(from, source)}>
-      <b>{withLabels(source).replace("”.", "”, ")}</b> {withLabels(message)}
+  const entry = (problem: Diagnostic, other?: (typeof others)[number]): JSX.Element => (
+    <button
+      class={problem.severity === "error" ? "bad" : "warn"}
+      title={problem.source}
+      onClick={() => {
+        if (other) showShape(other.shape);
+        jump(problem, other?.drawn?.text);
+      }}
+    >
+      <b>
+        {other && `In ${other.shape.label}: `}
+        {withLabels(problem.source ?? "").replace("”.", "”, ")}
+      </b>{" "}
+      {withLabels(problem.message)}
     </button>
   );
   // Each error needs a correction of its own.
   const groups = groupBy(diagnostics, (diagnostic) => (diagnostic.severity === "error" ? diagnostic : diagnostic.code));
   return (
     <div class="problems" role="log" aria-label="Problems">
-      {diagnostics.length === 0 && (
-        <span class="muted">{text === undefined ? "Not checked yet." : "No problems."}</span>
-      )}
+      {hasNone && <span class="muted">{text === undefined ? "Not checked yet." : verdict}</span>}
       {groups.map((group) =>
         group.length === 1 ? (
           entry(group[0])
         ) : (
           <Group key={group[0].code} count={plural(group.length, "warning")} first={group[0]} tone="warn">
-            {group.map(entry)}
+            {group.map((problem) => entry(problem))}
           </Group>
         ),
       )}
+      {others.flatMap((other) => other.problems.map((problem) => entry(problem, other)))}
     </div>
   );
 }

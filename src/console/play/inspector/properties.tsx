@@ -1,13 +1,15 @@
 /** The property panel: the fields of the selected elements, or else those of the canvas. */
+import type { JSONPath } from "jsonc-parser";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { Empty } from "../../shared/components";
 import { editWords } from "../canvas/words";
 import { ALIGNMENTS, type Alignment, align, distribute } from "../commands/align";
 import { group, ungroup } from "../commands/grouping";
-import { type Element, asText, labelOf, parentOf, steps } from "../document/composition";
+import { type Element, asText, containerAt, labelOf, parentOf, steps } from "../document/composition";
 import { canvasFieldsOf, fieldsOf, isExpression } from "../document/fields";
 import { withFields } from "../document/json";
+import { applying, layersOf } from "../document/layers";
 import { isGroup } from "../document/placement";
 import { run } from "../state/dispatch";
 import { checked } from "../state/preview";
@@ -16,6 +18,7 @@ import { Icon, IconButton, iconOf } from "../widgets/icons";
 import { Segments } from "../widgets/panes";
 import { Fields } from "./nested";
 import { type Panel, change, errorsAt } from "./property";
+import { ReachChoice } from "./reach";
 import { LABELS, STYLES, kindOf, sectionsOf } from "./sections";
 
 export const SIZES = [
@@ -26,13 +29,15 @@ export const SIZES = [
 ];
 
 function Ratios({ panel }: { panel: Panel }): JSX.Element | null {
-  const { width = 16, height = 9 } = panel.composition;
-  if ([width, height].some((side) => isExpression(panel.composition, side))) return null;
+  const { width = 16, height = 9, aspect_ratio } = panel.composition;
+  if ([width, height, aspect_ratio].some((side) => isExpression(panel.composition, side))) return null;
   function resize(ratio: string): void {
     const { width, height } = SIZES.find((size) => size.ratio === ratio) ?? {};
-    change(panel, (text) => withFields(text, [], { width, height }));
+    change(panel, (text) => withFields(text, [], { width, height, aspect_ratio: undefined }));
   }
-  const current = SIZES.find((size) => Number(width) * size.height === Number(height) * size.width);
+  const current = SIZES.find((size) =>
+    aspect_ratio ? size.ratio === aspect_ratio : Number(width) * size.height === Number(height) * size.width,
+  );
   return (
     <Segments label="Aspect ratio" options={SIZES.map(({ ratio }) => ratio)} value={current?.ratio} onChange={resize} />
   );
@@ -80,6 +85,21 @@ function Arrangement({ element, count }: { element: Element; count: number }): J
   );
 }
 
+/** A problem in a definition or a kept variant of the element at `path` shows at that element's field. */
+function locationOf(source: string, path: string): JSONPath {
+  const location = steps(source);
+  const written = store.written.value ?? {};
+  const layers = path ? layersOf(written, containerAt(written, path) ?? {}, path) : [];
+  const kept = applying(layers, store.kept.value[path]);
+  for (const layer of kept) {
+    const prefix = steps(layer.path);
+    const field = location.slice(prefix.length);
+    const isInEffect = kept.findLast(({ fields }) => Object.hasOwn(fields, field[0] ?? "")) === layer;
+    if (isInEffect && prefix.every((step, index) => location[index] === step)) return [...steps(path), ...field];
+  }
+  return location;
+}
+
 export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Element {
   const { schema, composition } = shared;
   const [search, setSearch] = useState("");
@@ -90,7 +110,7 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
   const element = elements.get(selected);
   const errors = (checked.value?.diagnostics ?? [])
     .filter(({ severity, source }) => severity === "error" && !source?.startsWith("values"))
-    .map(({ source = "", message }) => ({ location: steps(source), message }));
+    .map(({ source = "", message }) => ({ location: locationOf(source, selected), message }));
   const panel = { ...shared, selected, errors };
   const all = (element ? fieldsOf(schema, composition, selected, element) : canvasFieldsOf(schema)).map((field) => ({
     ...field,
@@ -124,6 +144,7 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
       </div>
+      {element && <ReachChoice />}
       {element && element.type !== "audio" && <Arrangement element={element} count={selection.length} />}
       {sections
         .filter(([title, names]) => names.length || extras[title])

@@ -42,6 +42,7 @@ import { Swatches, gradientFrom } from "./colors";
 import { showDeclaration } from "./declaration";
 import { FONT_FILES, FontInput } from "./fonts";
 import { Naming, declareTyped } from "./naming";
+import { OriginMark } from "./reach";
 import { ValueControl, enteredAt } from "./variables";
 
 const WEIGHTS = ["Thin", "Extra light", "Light", "Regular", "Medium", "Semibold", "Bold", "Extra bold", "Black"];
@@ -77,10 +78,14 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
 
 /** Applies a change of the text to the whole selection, as one undo step or as part of `group`. */
 export function change({ selected }: Panel, edit: (text: string) => string, group?: string): void {
-  run(({ text, selection }) => ({ text: withTwinsRestyled(text, edit(text), selected, selection), selected }), {
-    isVerbatim: true,
-    group,
-  });
+  run(
+    ({ text, selection }) => ({
+      text: withTwinsRestyled(text, edit(text), selected, selection),
+      selected,
+      kind: "field",
+    }),
+    { isVerbatim: true, group },
+  );
 }
 
 /** The values that a field offers, with their labels. */
@@ -322,6 +327,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
         </label>
         {range?.minimum === 0 && range.maximum === 1 && <small>0 to 1</small>}
         {moment && <small title="A change sets a keyframe at the playhead.">◆</small>}
+        {inner.length === 1 && <OriginMark path={selected} name={moment ? "keyframes" : name} />}
         {field.isInherited && !isSet && <small>inherited</small>}
         <span class="actions" data-prominent={isContent}>
           {field.groups.some(({ properties, items }) => properties ?? items) && (

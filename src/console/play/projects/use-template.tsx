@@ -18,7 +18,7 @@ const KINDS = ["One video", "A batch", "Without a project"] as const;
 type Kind = (typeof KINDS)[number];
 
 function callOf(kind: Kind, id: string, omitted: string[]): Call {
-  const composition = store.composition.value ?? {};
+  const composition = store.written.value ?? {};
   const values = without(filledIn(composition, store.values.value), omitted);
   const shared = { server: new URL(".", location.href).href.slice(0, -1), needsKey: apiKey() !== "" };
   if (kind === "A batch")

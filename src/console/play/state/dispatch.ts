@@ -4,9 +4,11 @@
  */
 import { batch, effect, signal } from "@preact/signals";
 import { type Command, type Context, type Edit, type Inspection, spanOf } from "../commands/command";
+import { onEffectiveFields } from "../commands/effective";
 import { repaired } from "../commands/overlays";
-import { compositionOf, elementsOf, parse } from "../document/composition";
-import { estimate } from "../document/estimate";
+import { type Composition, compositionOf, elementsOf, parse } from "../document/composition";
+import { estimateWritten, keptIn } from "../document/kept";
+import type { Known } from "../document/layout";
 import { type Answer, answerOf, frame, inspect, isCurrent, layout } from "./preview";
 import { lengthOf } from "./sources";
 import * as store from "./store";
@@ -38,6 +40,8 @@ function bound(command: Command): (text: string) => Attempt {
   const values = store.values.value;
   const time = ui.time.value;
   const scope = { selected: store.selected.value, selection: store.selection.value, time };
+  const viewpoint = store.viewpoint.value;
+  const coverage = { shapes: viewpoint.shapes, reach: ui.reach.value };
   const keyOf = (text: string): string => JSON.stringify([time, values]) + text;
   return (text) => {
     const missing = new Set<string>();
@@ -46,15 +50,25 @@ function bound(command: Command): (text: string) => Attempt {
       const answer = isDrawn ? answerOf(drawn) : answers.get(keyOf(text));
       if (!isDrawn && !answers.has(keyOf(text))) missing.add(text);
       return {
-        layout: answer?.layout ?? estimate(parse(text), drawn, time, lengthOf),
+        layout: answer?.layout ?? estimateWritten(parse(text), drawn, viewpoint, lengthOf),
         isValid: !answer || answer.layout !== undefined,
         problems: answer?.problems ?? [],
       };
     }
+    /** The last frame tells which variants are kept, unless the values or the elements have changed since. */
+    function knownFor(composition: Composition): Known | undefined {
+      const hasSameValues = JSON.stringify(drawn?.values) === JSON.stringify(values);
+      if (drawn && hasSameValues && structureOf(drawn.text) === structureOf(text)) return drawn;
+      inspectNow(text);
+      const layout = answers.get(keyOf(text))?.layout;
+      return layout ? { composition, layout } : drawn;
+    }
     const context: Context = { ...scope, text, inspect: inspectNow };
     const attempt: Attempt = { requests: [] };
     try {
-      attempt.edit = command(context);
+      const composition = text.includes('"variants"') ? compositionOf(text) : undefined;
+      const kept = composition ? keptIn(composition, knownFor(composition), viewpoint) : {};
+      attempt.edit = onEffectiveFields(command, kept, coverage)(context);
     } catch (error) {
       attempt.error = error;
     }
@@ -67,7 +81,7 @@ function bound(command: Command): (text: string) => Attempt {
 
 /** Equal for texts in which a path means the same element. */
 function structureOf(text: string): string {
-  return JSON.stringify([...elementsOf(compositionOf(text))].map(([path, { type }]) => [path, type]));
+  return JSON.stringify([...elementsOf(compositionOf(text))].map(([path, { type, use }]) => [path, type, use]));
 }
 
 /** Gives a step its exact text. The estimate stays if the later steps cannot be repeated on that. */

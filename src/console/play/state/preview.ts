@@ -1,9 +1,9 @@
 /** Validation and frames that follow the store and the playhead. */
-import { computed, effect, signal } from "@preact/signals";
+import { batch, computed, effect, signal } from "@preact/signals";
 import { type ApiError, type DryRun, type PreviewImage, type Problem, asApiError, request } from "../../shared/api";
 import { sleep } from "../../shared/hooks";
 import { type Composition, type Values, asVideo, parse } from "../document/composition";
-import { estimate } from "../document/estimate";
+import { estimateWritten } from "../document/kept";
 import { type Known, type Layout, joined } from "../document/layout";
 import { placementsOf } from "../document/placement";
 import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
@@ -62,11 +62,11 @@ export const checked = computed(() => {
 export const expanded = computed(() => (isOfPresent(validation.value) ? validation.value?.expanded : undefined));
 /** The layout of the store's text: the server's, or until that arrives an estimate. */
 export const layout = computed(() => {
-  const composition = store.composition.value;
+  const composition = store.written.value;
   const isAnimated = store.text.value.includes('"keyframes"');
   if (frame.value?.text === store.text.value && (!isAnimated || frame.value.time === time.value))
     return frame.value.layout;
-  return composition && estimate(composition, frame.value, time.value, lengthOf);
+  return composition && estimateWritten(composition, frame.value, store.viewpoint.value, lengthOf);
 });
 export const placements = computed(() =>
   layout.value ? placementsOf(store.composition.value ?? {}, layout.value) : [],
@@ -109,17 +109,20 @@ function follow<T>(inputs: () => T, work: (inputs: T) => Promise<void>, delayMs:
   });
 }
 
+export function isDrawable(violations: DryRun["violations"]): boolean {
+  return violations.every((one) => one.severity !== "error" || one.fails);
+}
+
 async function validate(input: Omit<Validation, "diagnostics">): Promise<void> {
   const { text, values } = input;
   const syntax = syntaxError(text);
   if (syntax) return void (validation.value = { ...input, diagnostics: [syntax] });
   const body = { ...parse(text), ...(values && { values }), dry_run: true };
   const { violations, expanded } = await request<DryRun>("POST", "v1/preview", body);
-  const isDrawable = violations.every((one) => one.severity !== "error" || one.fails);
   validation.value = {
     ...input,
     diagnostics: locate(text, violations),
-    ...(isDrawable && { expanded: expanded ?? parse(text) }),
+    ...(isDrawable(violations) && { expanded: expanded ?? parse(text) }),
   };
 }
 
@@ -127,8 +130,12 @@ export function frameRequest(text: string, values: Values | undefined, at: numbe
   return { ...asVideo(parse(text)), ...(values && { values }), at, layout: true, preview_width: width };
 }
 
+export function violationsIn({ warnings }: PreviewImage): Violation[] {
+  return warnings.map((one) => ({ ...one, severity: one.fails ? "error" : "warning" }));
+}
+
 /** The details of an error that is about the composition. Others are thrown again. */
-function violationsOf(error: unknown): Violation[] {
+export function violationsOf(error: unknown): Violation[] {
   const { status, details } = asApiError(error);
   if (status !== 422 && status !== 404) throw error;
   return details.map((detail) => ({ ...detail, severity: "error" }));
@@ -156,14 +163,11 @@ async function draw({ valid, time, width }: { valid?: Validation; time: number; 
     const previous = lastFrame.value?.url ?? "";
     // An image element may still be loading it.
     setTimeout(() => URL.revokeObjectURL(previous), RETRY_MS);
-    lastFrame.value = { ...valid, composition, layout, time, width, warnings, url };
-    findings.value = {
-      ...valid,
-      diagnostics: locate(
-        text,
-        warnings.map((one) => ({ ...one, severity: one.fails ? "error" : "warning" })),
-      ),
-    };
+    batch(() => {
+      lastFrame.value = { ...valid, composition, layout, time, width, warnings, url };
+      store.drawn.value = lastFrame.value;
+    });
+    findings.value = { ...valid, diagnostics: locate(text, violationsIn(drawn)) };
   } catch (error) {
     findings.value = { ...valid, diagnostics: locate(text, violationsOf(error)) };
   }

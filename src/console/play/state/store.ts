@@ -2,9 +2,13 @@
 import { computed, signal } from "@preact/signals";
 import type { Project } from "../../shared/api";
 import { type Values, compositionOf, elementsOf } from "../document/composition";
+import { keptIn } from "../document/kept";
+import { type Kept, effective } from "../document/layers";
+import type { Known } from "../document/layout";
+import { shapesOf } from "../document/shapes";
 import { rowValues, valuesOf, withoutStaleCaptions } from "../document/values";
 import { withEntered } from "../projects/saving";
-import { batch } from "./ui";
+import { batch, copyIndex, time } from "./ui";
 
 const UNDO_STEPS = 1000;
 
@@ -64,11 +68,9 @@ export const canRedo = computed(() => state.value.future.length > 0);
 export const present = computed(() => state.value.present);
 export const steps = computed(() => [...state.value.past, state.value.present, ...state.value.future]);
 export const text = computed(() => present.value.text);
-export const composition = computed(() => compositionOf(text.value));
-export const elements = computed(() => elementsOf(composition.value));
-export const selection = computed(() => present.value.selection.filter((path) => elements.value.has(path)));
-export const selected = computed(() => selection.value.at(-1) ?? "");
-export const template = computed(() => (composition.value?.variables ? composition.value : undefined));
+/** The composition as it is written, which requests need. */
+export const written = computed(() => compositionOf(text.value));
+export const template = computed(() => (written.value?.variables ? written.value : undefined));
 export const typed = computed(() => present.value.entered);
 export const entered = computed(() => withoutStaleCaptions(template.value, typed.value));
 /** The row of a batch that the preview shows. */
@@ -78,6 +80,21 @@ export const values = computed(() => {
   const cells = row.value?.values;
   return cells ? rowValues(template.value, entered.value, cells) : valuesOf(template.value, entered.value);
 });
+export const shapes = computed(() => template.value && shapesOf(template.value, values.value));
+/** The frame that was drawn last, of any document. It tells which variants are kept. */
+export const drawn = signal<Known & { serial: number }>();
+export const viewpoint = computed(() => ({ shapes: shapes.value, time: time.value, copyIndex: copyIndex.value }));
+/** As JSON, so that a move of the playhead that changes no variant renews nothing. */
+const keptJson = computed(() => {
+  const known = drawn.value?.serial === serial.value ? drawn.value : undefined;
+  return JSON.stringify(text.value.includes('"variants"') ? keptIn(written.value ?? {}, known, viewpoint.value) : {});
+});
+export const kept = computed(() => JSON.parse(keptJson.value) as Kept);
+/** The composition with the effective fields of its elements. */
+export const composition = computed(() => written.value && effective(written.value, kept.value));
+export const elements = computed(() => elementsOf(composition.value));
+export const selection = computed(() => present.value.selection.filter((path) => elements.value.has(path)));
+export const selected = computed(() => selection.value.at(-1) ?? "");
 /** What Save would store. */
 export const toSave = computed(() => withEntered(text.value, entered.value));
 export const isUnsaved = computed(() => toSave.value.text !== origin.value.base);

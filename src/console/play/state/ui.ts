@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { type ApiError, asApiError } from "../../shared/api";
 import type { Proof } from "../batches/ranking";
 import type { BatchInput } from "../batches/rows";
+import type { Reach } from "../document/targets";
 import type { Tab } from "../widgets/panes";
 
 export interface Message {
@@ -16,6 +17,8 @@ export interface Message {
 export const time = signal(0);
 /** Which of the visible copies of a repeated element was clicked. */
 export const copyIndex = signal(0);
+/** The shapes that edits cover. */
+export const reach = signal<Reach>("automatic");
 /** The path of the text or speech that is being edited in the preview. */
 export const typing = signal<string>();
 /** The keyframe that was clicked last. It is chosen until the selection, the document or the playhead changes. */
