@@ -44,6 +44,15 @@ function Overhang(): JSX.Element | null {
   );
 }
 
+/** What stands in for a frame. */
+function placeholderOf(hasErrors: boolean): string {
+  const error = preview.error.value;
+  if (error?.status === 403 && error.code === "forbidden")
+    return "This key can only read, so it cannot preview. Sign in with a write key.";
+  if (error) return preview.isRejected.value ? "No preview: the server has rejected it." : "No preview yet. Retrying…";
+  return hasErrors ? "Fix the errors to see a preview." : "Drawing…";
+}
+
 function measure({ clientWidth, clientHeight }: Element): void {
   const pixels = (length: number): number => Math.ceil((length * devicePixelRatio) / SIZE_STEP) * SIZE_STEP;
   preview.viewSize.value = { width: pixels(clientWidth), height: pixels(clientHeight) };
@@ -68,6 +77,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
   const isPlaying = played !== undefined;
   const canvas = layout ?? frame?.layout;
   const hasErrors = !!preview.checked.value?.diagnostics.some(({ severity }) => severity === "error");
+  const isBlocked = hasErrors || preview.isRejected.value;
   // The size may be that of an earlier frame, unless the composition states it.
   const sides = [expanded?.width ?? frame?.layout.width, expanded?.height ?? frame?.layout.height];
   // A voice may cost money, so a click holds for one composition, and not for the edits after it.
@@ -87,9 +97,9 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
   function toggle(): void {
     setFailure(undefined);
     if (isPlaying) pause();
-    else if (!hasErrors) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
+    else if (!isBlocked) setPlayed(layout && time < layout.duration - 0.1 ? time : 0);
   }
-  useLayoutEffect(() => pause(), [store.present.value.id, store.row.value, hasErrors]);
+  useLayoutEffect(() => pause(), [store.present.value.id, store.row.value, isBlocked]);
   useEffect(() => {
     if (!draft.error) return;
     pause();
@@ -118,8 +128,8 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
           <div
             ref={view}
             class="frame"
-            aria-busy={!hasErrors && (!preview.isCurrent.value || frame?.time !== time)}
-            data-stale={hasErrors}
+            aria-busy={!isBlocked && (!preview.isCurrent.value || frame?.time !== time)}
+            data-stale={isBlocked}
             tabIndex={-1}
             onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}
             style={{ "--ratio": canvas && canvas.width / canvas.height }}
@@ -127,7 +137,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
             {frame ? (
               <img src={frame.url} alt="Preview" />
             ) : (
-              <Empty>{hasErrors ? "Fix the errors to see a preview." : "Drawing…"}</Empty>
+              <Empty>{placeholderOf(hasErrors)}</Empty>
             )}
             {isPlaying && draft.url ? (
               <Playback
@@ -154,7 +164,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
             icon={isPlaying ? "pause" : "play"}
             label={isPlaying ? "Pause" : "Play"}
             shortcut="Space"
-            isDisabled={hasErrors}
+            isDisabled={isBlocked}
             onClick={toggle}
           />
           {isPlaying && !draft.url ? (
@@ -169,7 +179,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
           ))}
         </div>
         <Overhang />
-        {pending.length > 0 && !draft.url && !hasErrors && (
+        {pending.length > 0 && !draft.url && !isBlocked && (
           <div class="notice row">
             <button disabled={!expanded || isApproved || isPlaying} onClick={() => setApproved(expanded)}>
               Generate {listOf(pending)}

@@ -17,6 +17,7 @@ import {
   variableIn,
 } from "../document/composition";
 import { withFields } from "../document/json";
+import { isPeopleMask } from "../document/people";
 import { captionsOf, idsOf } from "../document/references";
 import { inserted } from "./arrange";
 import { type Context, type Edit, withRoom } from "./command";
@@ -143,7 +144,7 @@ export function withVoice(context: Context, voice: { voice: string } | { provide
     const fields = { voice: undefined, provider: undefined, ...voice };
     return { text: withFields(text, [...steps(selected), "speech"], fields), selected };
   }
-  const scenes = [...childrenOf(composition, "").values()].filter(({ type }) => type === "scene");
+  const scenes = [...childrenOf(composition, "").values()].filter((one) => one.type === "scene" && !isPeopleMask(one));
   const id = unusedName("voice", "-", idsOf(composition));
   const edit = withOnTop(text, "", {
     type: "scene",

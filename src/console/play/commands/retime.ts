@@ -21,6 +21,7 @@ import {
 import type { Gap } from "../document/cuts";
 import { withFields, withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
+import { isBehindPeople } from "../document/people";
 import { clipUnder, coversOf, referencesOf } from "../document/references";
 import { captionStyleOf } from "../document/twins";
 import { duplicated, inserted } from "./arrange";
@@ -208,7 +209,9 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
   if (isContainer(element)) return "split the elements in it instead";
   if (parent?.type === "box") return "its box lays it out";
   if (element.type === "media") return "it may be a video or an image";
-  const field = [...NONLINEAR, ...UNSPLITTABLE].find((field) => element[field]);
+  const field = [...NONLINEAR, ...UNSPLITTABLE].find(
+    (field) => element[field] && !(field === "mask" && isBehindPeople(element)),
+  );
   if (field) return `its second part cannot continue “${wordsOf(field)}”`;
   if (itemsOf(element.effects).some((effect) => effect.keyframes)) return "one of its effects has keyframes";
   if (itemsOf(element.motion).some((motion) => "time" in motion)) return "one of its motions has a time";

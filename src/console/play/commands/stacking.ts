@@ -10,6 +10,7 @@ import {
   steps,
 } from "../document/composition";
 import { withFields } from "../document/json";
+import { isPeopleMask } from "../document/people";
 import { isGroup } from "../document/placement";
 import { type Command, type Edit, forEach } from "./command";
 import { levelOf } from "./presets";
@@ -20,9 +21,9 @@ function isLayout(composition: Composition, parent: string): boolean {
   return container?.type === "box" && !isGroup(container);
 }
 
-/** The children of `parent` from front to back, and then its audio. Those of a layout have the layout's order. */
+/** The children of `parent` from front to back, and then its audio. Those of a layout have the layout's order. A mask of people is part of its element. */
 export function stackOf(composition: Composition, parent: string): string[] {
-  const children = [...childrenOf(composition, parent)];
+  const children = [...childrenOf(composition, parent)].filter(([, element]) => !isPeopleMask(element));
   const rank = (element: Element): number => (element.type === "audio" ? Number.MIN_SAFE_INTEGER : levelOf(element));
   if (children.length > 1 && !isLayout(composition, parent))
     children.sort(([, one], [, other]) => rank(other) - rank(one));

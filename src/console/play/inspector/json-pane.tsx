@@ -45,7 +45,7 @@ function onUpdate({ docChanged, selectionSet, state, transactions }: ViewUpdate)
   if (!docChanged) return select(selected ? [selected] : []);
   if (performance.now() - lastInput > PAUSE_MS) store.endGroup();
   lastInput = performance.now();
-  run(() => ({ text, selected }), { isVerbatim: true, group: "JSON" });
+  run(() => ({ text, selected }), { isWholeText: true, group: "JSON" });
 }
 
 function follow(view: EditorView): void {

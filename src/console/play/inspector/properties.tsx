@@ -16,6 +16,7 @@ import { checked } from "../state/preview";
 import * as store from "../state/store";
 import { Icon, IconButton, iconOf } from "../widgets/icons";
 import { Segments } from "../widgets/panes";
+import { BehindPeople } from "./behind-people";
 import { Fields } from "./nested";
 import { type Panel, change, errorsAt } from "./property";
 import { ReachChoice } from "./reach";
@@ -71,6 +72,7 @@ function Arrangement({ element, count }: { element: Element; count: number }): J
           <IconButton icon="vertically" label="Distribute vertically" onClick={() => run(distribute(1))} />
         </>
       )}
+      <BehindPeople />
       {count > 1 && (
         <button title="Ctrl-G" onClick={() => run(group)}>
           Group

@@ -6,6 +6,7 @@ import { batch, effect, signal } from "@preact/signals";
 import { type Command, type Context, type Edit, type Inspection, spanOf } from "../commands/command";
 import { onEffectiveFields } from "../commands/effective";
 import { repaired } from "../commands/overlays";
+import { keepingPeopleInFront } from "../commands/people";
 import { type Composition, compositionOf, elementsOf, parse } from "../document/composition";
 import { estimateWritten, keptIn } from "../document/kept";
 import type { Known } from "../document/layout";
@@ -35,7 +36,7 @@ export function settled(): Promise<void> {
 }
 
 /** Binds a command to the present selection, values and playhead. */
-function bound(command: Command): (text: string) => Attempt {
+function bound(command: Command, { isWholeText }: Options): (text: string) => Attempt {
   const drawn = frame.value;
   const values = store.values.value;
   const time = ui.time.value;
@@ -68,7 +69,8 @@ function bound(command: Command): (text: string) => Attempt {
     try {
       const composition = text.includes('"variants"') ? compositionOf(text) : undefined;
       const kept = composition ? keptIn(composition, knownFor(composition), viewpoint) : {};
-      attempt.edit = onEffectiveFields(command, kept, coverage)(context);
+      const written = onEffectiveFields(command, kept, coverage);
+      attempt.edit = (isWholeText ? command : keepingPeopleInFront(written))(context);
     } catch (error) {
       attempt.error = error;
     }
@@ -135,8 +137,9 @@ function announce({ note, offers = [] }: Edit): void {
 }
 
 /** Makes one undo step of a command, or throws. */
-function commit(command: Command, group?: string): Edit {
-  const replay = bound(command);
+function commit(command: Command, options: Options): Edit {
+  const { group } = options;
+  const replay = bound(command, options);
   const before = store.startOf(group);
   const { edit, error, requests } = replay(before.text);
   if (!edit) throw error;
@@ -185,6 +188,8 @@ function reveal(path: string): void {
 interface Options {
   /** Skips the repairs that follow a command, as typed input needs. */
   isVerbatim?: boolean;
+  /** The command gives the whole text, which is stored as it is. */
+  isWholeText?: boolean;
   /** A step of the same group directly before this one is replaced. */
   group?: string;
   /** Moves the playhead into the element that the command selects. */
@@ -192,8 +197,9 @@ interface Options {
 }
 
 /** Runs a command, for a caller that shows its error itself. */
-export function runOrThrow(command: Command, { isVerbatim, group, reveals }: Options = {}): void {
-  const edit = commit(isVerbatim ? command : (context) => repaired(context, command(context)), group);
+export function runOrThrow(command: Command, options: Options = {}): void {
+  const { isVerbatim, isWholeText, reveals } = options;
+  const edit = commit(isVerbatim || isWholeText ? command : (context) => repaired(context, command(context)), options);
   if (reveals && edit.time === undefined) reveal(edit.selected);
 }
 

@@ -1,10 +1,11 @@
 /** Validation and frames that follow the store and the playhead. */
-import { batch, computed, effect, signal } from "@preact/signals";
+import { type Signal, batch, computed, effect, signal } from "@preact/signals";
 import { type ApiError, type DryRun, type PreviewImage, type Problem, asApiError, request } from "../../shared/api";
 import { sleep } from "../../shared/hooks";
 import { type Composition, type Values, asVideo, parse } from "../document/composition";
 import { estimateWritten } from "../document/kept";
 import { type Known, type Layout, joined } from "../document/layout";
+import { PEOPLE_MASK, withoutCutoutSpans } from "../document/people";
 import { placementsOf } from "../document/placement";
 import { type Diagnostic, type Violation, locate, syntaxError } from "./diagnostics";
 import { AS_JPEG, RETRY, imageOf } from "./images";
@@ -46,10 +47,15 @@ const lastFrame = signal<Frame>();
 /** The problems that drawing has found, which include those of validation. */
 const findings = signal<Validation>();
 const redraws = signal(0);
+const validationError = signal<ApiError>();
+const drawingError = signal<ApiError>();
 
 /** The space for the preview, in device pixels. */
 export const viewSize = signal({ width: 640, height: 360 });
-export const error = signal<ApiError>();
+/** Why the latest validation, or else the latest drawing, got no answer. */
+export const error = computed(() => validationError.value ?? drawingError.value);
+/** Whether that request is not sent again until something changes. */
+export const isRejected = computed(() => error.value !== undefined && !isTransient(error.value));
 /** The last one that was drawn of this document. */
 export const frame = computed(() => (lastFrame.value?.serial === store.serial.value ? lastFrame.value : undefined));
 export const isCurrent = computed(() => isOfPresent(frame.value));
@@ -61,12 +67,17 @@ export const checked = computed(() => {
 /** What the text and values expand to, once they are known to be valid. */
 export const expanded = computed(() => (isOfPresent(validation.value) ? validation.value?.expanded : undefined));
 /** The layout of the store's text: the server's, or until that arrives an estimate. */
-export const layout = computed(() => {
+const wholeLayout = computed(() => {
   const composition = store.written.value;
   const isAnimated = store.text.value.includes('"keyframes"');
   if (frame.value?.text === store.text.value && (!isAnimated || frame.value.time === time.value))
     return frame.value.layout;
   return composition && estimateWritten(composition, frame.value, store.viewpoint.value, lengthOf);
+});
+export const layout = computed(() => {
+  const whole = wholeLayout.value;
+  if (!whole || !store.text.value.includes(PEOPLE_MASK)) return whole;
+  return { ...whole, elements: withoutCutoutSpans(store.composition.value, whole.elements) };
 });
 export const placements = computed(() =>
   layout.value ? placementsOf(store.composition.value ?? {}, layout.value) : [],
@@ -76,13 +87,22 @@ function isOfPresent(result?: Validation): boolean {
   return result?.text === store.text.value && result.values === store.values.value;
 }
 
+function isTransient({ status }: ApiError): boolean {
+  return [0, 409, 429, 502, 503].includes(status);
+}
+
 /** Draws the frame again, with what a render has cached since. */
 export function redraw(): void {
   redraws.value++;
 }
 
 /** Runs `work` for the latest inputs, one request at a time, and retries transient failures. Returns how to stop. */
-function follow<T>(inputs: () => T, work: (inputs: T) => Promise<void>, delayMs: number): () => void {
+function follow<T>(
+  inputs: () => T,
+  work: (inputs: T) => Promise<void>,
+  failure: Signal<ApiError | undefined>,
+  delayMs: number,
+): () => void {
   let queue = Promise.resolve();
   return effect(() => {
     const latest = inputs();
@@ -91,11 +111,11 @@ function follow<T>(inputs: () => T, work: (inputs: T) => Promise<void>, delayMs:
       while (!isStale) {
         try {
           await work(latest);
-          error.value = undefined;
+          failure.value = undefined;
           return;
         } catch (cause) {
-          error.value = asApiError(cause);
-          if (![0, 409, 429, 502, 503].includes(error.value.status)) return;
+          failure.value = asApiError(cause);
+          if (!isTransient(failure.value)) return;
           await sleep(RETRY_MS);
         }
       }
@@ -137,7 +157,7 @@ export function violationsIn({ warnings }: PreviewImage): Violation[] {
 /** The details of an error that is about the composition. Others are thrown again. */
 export function violationsOf(error: unknown): Violation[] {
   const { status, details } = asApiError(error);
-  if (status !== 422 && status !== 404) throw error;
+  if ((status !== 422 && status !== 404) || !details.length) throw error;
   return details.map((detail) => ({ ...detail, severity: "error" }));
 }
 
@@ -200,11 +220,13 @@ export function startPreviews(): () => void {
     follow(
       () => ({ serial: store.serial.value, text: store.text.value, values: store.values.value }),
       validate,
+      validationError,
       TYPING_PAUSE_MS,
     ),
     follow(
       () => ({ valid: validation.value, time: time.value, width: displayWidth.value, redraws: redraws.value }),
       draw,
+      drawingError,
       0,
     ),
   ];
