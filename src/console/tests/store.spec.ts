@@ -201,7 +201,7 @@ test.describe(() => {
     await editAndSave("Two");
     await button(page, "Open that version").click();
     await expect(rows(page)).toHaveText(["Theirs"]);
-    await button(page, "Undo").click();
+    await button(page, "Back to mine").click();
     await expect(rows(page)).toHaveText(["Two"]);
     await request.delete(path);
     await button(page, "Save").click();

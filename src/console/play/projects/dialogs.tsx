@@ -11,10 +11,10 @@ import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { IconButton } from "../widgets/icons";
 import { NamedValue } from "../widgets/value";
-import { openProject, openUnsaved } from "./documents";
+import { openEarlier, openNewest, openProject, openUnsaved } from "./documents";
 import type { Change } from "./saving";
 import * as unsaved from "./unsaved";
-import { conflict, fetchProject, remove, rename, replaceText, save, takeVersion } from "./versions";
+import { conflict, remove, rename, save } from "./versions";
 
 /** The server retains this many. */
 const VERSIONS = 20;
@@ -137,7 +137,10 @@ export function Projects({ onBrowse }: { onBrowse: () => void }): JSX.Element {
               <button class="quiet grow clipped" onClick={() => action.run(() => openUnsaved(stored))}>
                 {name}
               </button>
-              <span class="muted">{dateTime(stored.changedAt)}</span>
+              <span class="muted">
+                {project && `From version ${project.version}, `}
+                {dateTime(stored.changedAt)}
+              </span>
               <IconButton icon="bin" label={`Discard ${name}`} onClick={() => action.run(discard)} />
             </li>
           );
@@ -155,17 +158,12 @@ function VersionImage({ id, version }: { id: string; version: number }): JSX.Ele
 
 export function Versions({ project: { id, version: newest } }: { project: store.Opened }): JSX.Element {
   const action = useAction(ui.closeDialog);
-  async function open(version: number): Promise<void> {
-    const { base } = await fetchProject(id, version);
-    if (store.origin.value.project?.id === id)
-      replaceText(base, `This is version ${version}. Save makes it the newest, and Undo brings back what you had.`);
-  }
   return (
     <Dialog title="Versions" onClose={ui.closeDialog}>
       <Alert error={action.error} />
       <div class="choices" data-kind="Versions">
         {Array.from({ length: Math.min(VERSIONS, newest) }, (_, age) => newest - age).map((version) => (
-          <button onClick={() => action.run(() => open(version))}>
+          <button onClick={() => action.run(() => openEarlier(id, version))}>
             <VersionImage id={id} version={version} />
             Version {version}
           </button>
@@ -178,11 +176,17 @@ export function Versions({ project: { id, version: newest } }: { project: store.
 export function Conflict(): JSX.Element | null {
   const newer = conflict.value;
   if (!newer) return null;
+  const { version } = newer.project;
+  async function replace(): Promise<void> {
+    const question = `Calls will render your design, without the changes of version ${version}. That stays under Earlier versions.`;
+    if (confirm(`${question}\n\nSave yours as version ${version + 1}?`)) await save(undefined, newer);
+  }
   return (
     <div class="notice warn row" role="alert">
-      <span class="grow">Version {newer.project.version} was saved in another tab, or by someone else.</span>
-      <button onClick={() => takeVersion(newer)}>Open that version</button>
+      <span class="grow">Version {version} was saved in another tab, or by someone else.</span>
+      <button onClick={() => ui.task(openNewest)}>Open that version</button>
       <button onClick={showSaveAs}>Save mine as a copy</button>
+      <button onClick={() => ui.task(replace)}>Replace it with mine…</button>
     </div>
   );
 }

@@ -8,7 +8,7 @@ import * as store from "../state/store";
 import * as ui from "../state/ui";
 import example from "./example.json";
 import * as unsaved from "./unsaved";
-import { fetchProject, replaceText, synchronise, watchOtherTabs } from "./versions";
+import { conflict, fetchProject, replaceText, synchronise, watchOtherTabs } from "./versions";
 
 export const STARTER = JSON.stringify(example, null, 2);
 /** By then, most entrances have ended. */
@@ -97,6 +97,49 @@ export function open(origin: store.Origin, text = origin.base): void {
   if (hasWork) ui.tell("Your previous design is kept, unsaved, under Projects.");
 }
 
+/** Opens another version of the project as a document of its own, so that Undo cannot mix the two. */
+function openVersion(origin: store.Origin, text: string, note: string): void {
+  const { id } = history.state as Entry;
+  const hasWork = store.isUnsaved.value && isKept.value;
+  open(origin, text);
+  if (!hasWork) return ui.tell(note);
+  function returnToWork(): void {
+    const stored = unsaved.read(id);
+    if (!stored) throw new Error("That work has been saved or discarded since.");
+    openUnsaved(stored);
+  }
+  ui.tell(`${note} Your unsaved work is kept under Projects.`, [
+    { label: "Back to mine", accept: () => ui.task(returnToWork) },
+  ]);
+}
+
+/** Opens the version that was saved elsewhere, or one that has followed it since. */
+export async function openNewest(): Promise<void> {
+  const serial = store.serial.value;
+  await synchronise();
+  const newest = conflict.value;
+  if (newest && store.serial.value === serial)
+    openVersion(newest, newest.base, `This is version ${newest.project.version}.`);
+}
+
+export async function openEarlier(id: string, version: number): Promise<void> {
+  const { base } = await fetchProject(id, version);
+  if (store.origin.value.project?.id !== id) return;
+  const note = `This is version ${version}. Save makes it the newest.`;
+  if (store.isUnsaved.value) openVersion(store.origin.value, base, note);
+  else replaceText(base, `${note} Undo brings back what you had.`);
+}
+
+/** Replaces a document that was only remembered, and is still untouched, with its newest version. */
+async function showNewest(): Promise<void> {
+  const { id } = store.present.value;
+  await synchronise();
+  const newest = conflict.value;
+  if (!newest || store.present.value.id !== id || store.isUnsaved.value) return;
+  showSaved(newest);
+  ui.tell(`This is version ${newest.project.version}, which was saved meanwhile.`);
+}
+
 export function openUnsaved(stored: unsaved.Unsaved): void {
   leave();
   resume(stored);
@@ -131,7 +174,7 @@ async function restore(): Promise<void> {
     else if (stored) resume(stored);
     else if (entry?.origin.base) {
       showSaved(entry.origin, entry.entered);
-      void synchronise({ takesNewer: true });
+      void showNewest();
     } else showSaved(id ? await fetchProject(id) : { base: STARTER });
   } catch (error) {
     if (id && asApiError(error).status !== 404) throw error;

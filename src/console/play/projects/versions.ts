@@ -1,6 +1,6 @@
 /** Saves, renames and deletes the open project, and notices when someone else has. */
 import { batch, computed, signal } from "@preact/signals";
-import { type EditResult, type Project, asApiError, request, send } from "../../shared/api";
+import { type EditResult, type Project, type ProjectList, asApiError, request, send } from "../../shared/api";
 import { compositionOf, parse } from "../document/composition";
 import { listOf, wordsOf } from "../document/labels";
 import { run, settled } from "../state/dispatch";
@@ -17,6 +17,8 @@ export interface Version {
 const otherTabs = new BroadcastChannel(`projects:${location.pathname}`);
 const newest = signal<Version>();
 let queue: Promise<unknown> = Promise.resolve();
+/** The texts that the open document has sent without getting a response. The server may have stored them. */
+let unconfirmed = { serial: 0, texts: [] as string[] };
 
 /** A version that was saved elsewhere, and that the document does not have. */
 export const conflict = computed(() => {
@@ -47,14 +49,31 @@ function inTurn(work: (isOpen: () => boolean) => Promise<void>): Promise<void> {
 
 /** Replaces the composition and the entered values, as an undo step. */
 export function replaceText(text: string, note?: string): void {
-  run(() => ({ text, selected: "", enter: () => ({}), note }), { isVerbatim: true });
+  run(() => ({ text, selected: "", enter: () => ({}), note }), { isWholeText: true });
 }
 
-export function takeVersion(version: Version): void {
-  batch(() => {
-    replaceText(version.base, `This is version ${version.project.version}. Undo brings back what you had.`);
-    store.setOrigin(version);
-  });
+function unconfirmedTexts(): string[] {
+  return unconfirmed.serial === store.serial.value ? unconfirmed.texts : [];
+}
+
+/** The one of `texts` that a version holds. */
+function textOf({ base }: Version, texts: string[]): string | undefined {
+  return texts.find((text) => JSON.stringify(compositionOf(text), null, 2) === base);
+}
+
+/** Runs a request that stores `text`, and notes if its outcome is unknown. */
+async function sending<T>(text: string, response: Promise<T>): Promise<T> {
+  const serial = store.serial.value;
+  const texts = unconfirmedTexts();
+  try {
+    const result = await response;
+    unconfirmed = { serial, texts: [] };
+    return result;
+  } catch (error) {
+    const { status } = asApiError(error);
+    if (status === 0 || status >= 500) unconfirmed = { serial, texts: [...texts, text] };
+    throw error;
+  }
 }
 
 function detach(note: string): void {
@@ -71,21 +90,16 @@ async function compare(isOpen: () => boolean): Promise<void> {
   if (!isOpen()) return;
   if (!stored) return detach("This project was deleted elsewhere. Save creates a new one.");
   if (stored.project.version <= project.version) return;
-  // It was only renamed, or has what this tab would save.
-  const same = [store.toSave.value.text, base].find(
-    (text) => JSON.stringify(compositionOf(text), null, 2) === stored.base,
-  );
+  // It was only renamed, or has what this tab would save or has sent.
+  const same = textOf(stored, [store.toSave.value.text, base, ...unconfirmedTexts()]);
   if (same) return store.setOrigin({ base: same, project: stored.project });
   newest.value = stored;
   if (project.name !== stored.project.name) store.setOrigin({ project: { ...project, name: stored.project.name } });
 }
 
 /** Looks for a newer version. A failure is ignored, because saving checks again. */
-export function synchronise({ takesNewer = false } = {}): Promise<void> {
-  return inTurn(async (isOpen) => {
-    await compare(isOpen);
-    if (takesNewer && conflict.value && !store.isUnsaved.value) takeVersion(conflict.value);
-  }).catch(() => undefined);
+export function synchronise(): Promise<void> {
+  return inTurn(compare).catch(() => undefined);
 }
 
 export function watchOtherTabs(signal: AbortSignal): void {
@@ -94,24 +108,44 @@ export function watchOtherTabs(signal: AbortSignal): void {
   addEventListener("focus", check, { signal });
 }
 
-async function storeVersion(text: string, isOpen: () => boolean): Promise<store.Opened> {
+/** Fails with 409 unless `project` is the newest version. */
+async function storeAfter(project: store.Opened, text: string): Promise<store.Opened> {
+  const edit = { if_version: project.version, ops: [{ op: "replace_request", render_request: parse(text) }] };
+  const { version } = await sending(text, request<EditResult>("POST", `v1/projects/${project.id}/ops`, edit));
+  return { ...project, version };
+}
+
+async function storeVersion(text: string, isOpen: () => boolean, replaced?: Version): Promise<store.Opened> {
   const { project } = store.origin.value;
   if (!project || !isOpen())
     throw new Error("Nothing was saved, because the project is gone or closed. Save it again.");
   try {
-    const edit = { if_version: project.version, ops: [{ op: "replace_request", render_request: parse(text) }] };
-    return { ...project, version: (await request<EditResult>("POST", `v1/projects/${project.id}/ops`, edit)).version };
+    return await storeAfter(replaced?.project ?? project, text);
   } catch (error) {
     if (![404, 409].includes(asApiError(error).status)) throw error;
     await compare(isOpen);
     if (conflict.value) throw new Error("Nothing was saved, because there is a newer version.", { cause: error });
-    if (store.origin.value.project === project) throw error;
-    return storeVersion(text, isOpen);
+    const { project: current, base } = store.origin.value;
+    if (current === project) throw error;
+    return current && base === text && isOpen() ? current : storeVersion(text, isOpen);
   }
 }
 
+/** The project that an earlier attempt has created, although its response was lost. */
+async function createdBefore(name: string): Promise<Version | undefined> {
+  if (!unconfirmedTexts().length) return undefined;
+  const { data } = await request<ProjectList>("GET", "v1/projects?limit=50");
+  const openId = store.origin.value.project?.id;
+  const namesake = data.find((project) => project.name === name && project.id !== openId);
+  const stored = namesake && (await fetchProject(namesake.id));
+  return stored && textOf(stored, unconfirmedTexts()) ? stored : undefined;
+}
+
 async function create(name: string, text: string): Promise<store.Opened> {
-  const { id, version } = await request<Project>("POST", "v1/projects", { name, render_request: parse(text) });
+  const created = await createdBefore(name);
+  if (created) return textOf(created, [text]) ? created.project : storeAfter(created.project, text);
+  const body = { name, render_request: parse(text) };
+  const { id, version } = await sending(text, request<Project>("POST", "v1/projects", body));
   return { id, name, version };
 }
 
@@ -135,12 +169,12 @@ function announceSaved(version: number, defaults: string[]): void {
   );
 }
 
-/** Stores the next version, or with a name a new project. */
-export function save(name?: string): Promise<void> {
+/** Stores the next version, or with a name a new project. `replaced` is someone else's version that it may follow. */
+export function save(name?: string, replaced?: Version): Promise<void> {
   return inTurn(async (isOpen) => {
-    if (!name && !store.isUnsaved.value) return;
+    if (!name && !replaced && !store.isUnsaved.value && !unconfirmedTexts().length) return;
     const { text, changes } = store.toSave.value;
-    const saved = name ? undefined : compositionOf(store.origin.value.base);
+    const saved = name ? undefined : compositionOf((replaced ?? store.origin.value).base);
     const [risks] = await Promise.all([
       saved && breakage(saved, parse(text), store.entered.value),
       checkChanges(text, changes),
@@ -150,7 +184,7 @@ export function save(name?: string): Promise<void> {
       !confirm(`This version may break the project's calls.\n\n${risks.join("\n")}\n\nSave it anyway?`)
     )
       return ui.tell("Nothing was saved. The menu can save a copy instead.");
-    const project = await (name ? create(name, text) : storeVersion(text, isOpen));
+    const project = await (name ? create(name, text) : storeVersion(text, isOpen, replaced));
     otherTabs.postMessage(project.id);
     if (!isOpen()) return;
     batch(() => {
