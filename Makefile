@@ -85,7 +85,9 @@ quick: setup-test ## the unit tests of the crates that differ from upstream (BAS
 test-rust:
 	$(TEST) -- --skip end_to_end:: $(SKIP:%=--skip %)
 
+# With an example, Cargo resolves the features as for the tests, so only the S3 mock's own file is compiled.
 test-browser:
+	cargo build --workspace --locked --bin s3 --example ffmpeg-cache
 	FRAMELANE_BINARY=$(abspath $(TARGET)/debug/framelane) npm --prefix src/console test
 
 test-schema:
