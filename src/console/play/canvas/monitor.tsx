@@ -134,11 +134,7 @@ export function Monitor({ capabilities, children }: MonitorProps): JSX.Element {
             onPointerDown={({ target }) => (target as Element).matches(".frame") && select([])}
             style={{ "--ratio": canvas && canvas.width / canvas.height }}
           >
-            {frame ? (
-              <img src={frame.url} alt="Preview" />
-            ) : (
-              <Empty>{placeholderOf(hasErrors)}</Empty>
-            )}
+            {frame ? <img src={frame.url} alt="Preview" /> : <Empty>{placeholderOf(hasErrors)}</Empty>}
             {isPlaying && draft.url ? (
               <Playback
                 url={draft.url}

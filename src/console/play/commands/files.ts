@@ -34,7 +34,10 @@ const OF_SOURCE = ["in_point", "out_point", "keep", "remove", "freeze_at", "audi
 const INSET_SHARE = 0.36;
 const INSET_MARGIN = 0.03;
 const IMAGE_SECONDS = 5;
-const LOGO = { width: "14%", height: "auto", x: "96%", x_anchor: "100%", y: "6%", y_anchor: 0, z_index: 10 };
+/** In percent of the canvas's width. */
+const LOGO_WIDTH = 14;
+const LOGO_MARGIN = 4;
+const LOGO_LEVEL = 10;
 /** An image with no longer side is an overlay, not a slide. */
 const MAX_LOGO_SIDE = 400;
 
@@ -47,6 +50,21 @@ export async function isLogo(file: File): Promise<boolean> {
   context.drawImage(image, 0, 0, 32, 32);
   const hasAlpha = context.getImageData(0, 0, 32, 32).data.some((value, index) => index % 4 === 3 && value < 250);
   return hasAlpha || Math.max(image.width, image.height) <= MAX_LOGO_SIDE;
+}
+
+/**
+ * The top right corner of any canvas. The anchor stays in the middle, as it is also the pivot. The height is stated, so
+ * that a taller logo in its place stays on the canvas.
+ */
+function logoBox({ probe }: Upload): Values {
+  const height = LOGO_WIDTH / (Number(probe?.width) / Number(probe?.height) || 1);
+  return {
+    width: `${LOGO_WIDTH}%`,
+    height: `${rounded(height)}vw`,
+    x: `${100 - LOGO_MARGIN - LOGO_WIDTH / 2}%`,
+    y: `${rounded(LOGO_MARGIN + height / 2)}vw`,
+    z_index: LOGO_LEVEL,
+  };
 }
 
 /** Audio that outlasts the video fades out with it. */
@@ -154,6 +172,12 @@ export function withFile(context: Context, upload: Upload, role?: "logo"): Edit 
   if (subtype === "x-cube") return forAll(withLut, FOOTAGE)(context);
   if (type !== "image") return withCaptionFile(context, name, source_url);
   if (role === "logo")
-    return withOnTop(context.text, selectedScene(context), { type, name, source_url, duration: "end", ...LOGO });
+    return withOnTop(context.text, selectedScene(context), {
+      type,
+      name,
+      source_url,
+      duration: "end",
+      ...logoBox(upload),
+    });
   return withClip(context, { type, name, source_url, duration: IMAGE_SECONDS, fit: "cover" });
 }

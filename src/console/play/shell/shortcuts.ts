@@ -7,7 +7,7 @@ import { selectable } from "../commands/flow";
 import { group, ungroup } from "../commands/grouping";
 import { type Copied, paste } from "../commands/paste";
 import { duplicate, remove } from "../commands/sequence";
-import { stepped } from "../commands/stacking";
+import { stackOf, stepped } from "../commands/stacking";
 import { EMPHASES, withStyle } from "../commands/word-styles";
 import { type Vector, times } from "../document/geometry";
 import { saveOrAsk } from "../projects/dialogs";
@@ -67,6 +67,13 @@ function documentAction({
   return key === "Enter" ? submit : undefined;
 }
 
+/** The list and the timeline also have what the preview does not offer: backgrounds, audio and other times. */
+function selectAll(target: Element): void {
+  const inView = target.closest(".elements, .timeline") ? [] : selectable(placements.value);
+  const paths = inView.length ? inView.map(({ box }) => box.path) : stackOf(store.composition.value ?? {}, "");
+  select(paths);
+}
+
 function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   const { key, altKey, shiftKey } = event;
   const target = event.target as HTMLElement;
@@ -74,7 +81,7 @@ function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   const selected = store.selected.value;
   const arrow = ARROWS[key];
   if (event.repeat && !arrow) return undefined;
-  if (chord === "a") return () => select(selectable(placements.value).map(({ box }) => box.path));
+  if (chord === "a") return () => selectAll(target);
   if (!selected) return undefined;
   if (chord === "c" && !getSelection()?.toString()) return copy;
   if (chord === "x") return cut;

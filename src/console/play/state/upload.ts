@@ -1,5 +1,5 @@
 /** Uploads the user's files and those of the examples. */
-import { type Upload, reachableUrl, request, send } from "../../shared/api";
+import { type Upload, apiKey, reachableUrl, request, send } from "../../shared/api";
 import { sleep } from "../../shared/hooks";
 import { remember } from "./sources";
 
@@ -45,11 +45,20 @@ export async function sampleFile(path: string): Promise<File> {
   return new File([await (await send("GET", `play/examples/${path}`)).blob()], path.replace("media/", ""));
 }
 
-const samples = new Map<string, string>();
+/** By key and path, because an upload belongs to one workspace. */
+const samples = new Map<string, Upload>();
 
-/** Uploads a file of the examples, once. */
+/** An upload may have expired, or been deleted. */
+async function isStored({ id }: Upload): Promise<boolean> {
+  const current = await request<Upload>("GET", `v1/uploads/${id}`).catch(() => undefined);
+  return current?.status === "ready";
+}
+
+/** Uploads a file of the examples, unless this page has done so for the workspace. */
 export async function sampleUrl(path: string, onProgress: OnProgress): Promise<string> {
-  const url = samples.get(path) ?? (await upload(await sampleFile(path), onProgress)).source_url;
-  samples.set(path, url);
-  return url;
+  const key = JSON.stringify([apiKey(), path]);
+  const known = samples.get(key);
+  const sample = known && (await isStored(known)) ? known : await upload(await sampleFile(path), onProgress);
+  samples.set(key, sample);
+  return sample.source_url;
 }

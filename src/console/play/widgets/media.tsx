@@ -78,7 +78,12 @@ export function MediaInput({ id, label, value, placeholder = "", onInput, onUplo
   }
   function onDrop(event: DragEvent): void {
     const [file, ...others] = event.dataTransfer?.files ?? [];
-    if (!file || others.length || /\.(json|[ct]sv)$/i.test(file.name) || (event.target as Element).closest(":disabled"))
+    if (
+      !file ||
+      others.length ||
+      /\.(json|[ct]sv|xlsx)$/i.test(file.name) ||
+      (event.target as Element).closest(":disabled")
+    )
       return;
     event.preventDefault();
     send(file);
