@@ -17,15 +17,17 @@ const KEY = '"effects":[{"type":"chroma_key"}]';
 const video = (id, fields) => ({ type: "video", id, source_url: `https://media.invalid/${id}`, ...fields });
 const withChromaKey = (json) => json.replace(/"remove_background": ?true/g, KEY);
 
-function edited(composition, command, selected) {
+function editOf(composition, command, selected) {
   const inspect = (text) => ({
     layout: estimate(JSON.parse(text), undefined, 0, () => 5),
     isValid: true,
     problems: [],
   });
   const context = { text: JSON.stringify(composition), selected, selection: [selected], time: 0, inspect };
-  return JSON.parse(keepingPeopleInFront((context) => repaired(context, command(context)))(context).text);
+  return keepingPeopleInFront((context) => repaired(context, command(context)))(context);
 }
+
+const edited = (...input) => JSON.parse(editOf(...input).text);
 
 unit("a cutout has the framing of its clip in every shape, and neither its colour nor its audio", () => {
   const keys = [{ time: 0, value: 100 }];
@@ -63,6 +65,7 @@ unit("a cutout has the framing of its clip in every shape, and neither its colou
   expect(edited(after, toggleBehindPeople, "elements[0]")).toEqual(before);
   expect(edited(after, remove, "elements[0]").elements).toEqual(before.elements.slice(1));
   expect(edited(after, remove, "elements[1]").elements.at(-1).elements).toEqual([]);
+  expect(editOf(after, remove, "elements[3]").selected).toBe("elements[2]");
   expect(() => edited(before, toggleBehindPeople, "elements[1]")).toThrow("over a clip");
 });
 

@@ -113,6 +113,16 @@ function withCutouts(text: string): string {
   return withMasksSet(text, (composition, mask) => ({ time: 0, ...contentOf(composition, mask) }));
 }
 
+/** A deletion selects the next element, which may be a mask. That has no row, so the last one that has is selected. */
+function withoutMaskSelected(edit: Edit): Edit {
+  const composition = compositionOf(edit.text) ?? {};
+  const masks = peopleMasksOf(composition);
+  const listed = (path: string): string =>
+    masks.includes(path) ? (stackOf(composition, parentOf(path)).at(-1) ?? parentOf(path)) : path;
+  const selection = edit.selection && [...new Set(edit.selection.map(listed))];
+  return { ...edit, selected: listed(edit.selected), selection };
+}
+
 /** The command sees empty masks, so it takes no cutout for a clip. Its result gets the cutouts of its own clips. */
 export function keepingPeopleInFront(command: Command): Command {
   return (context) => {
@@ -125,7 +135,7 @@ export function keepingPeopleInFront(command: Command): Command {
       return { ...inspection, layout: { ...inspection.layout, elements } };
     }
     const edit = command({ ...context, text: bare, inspect });
-    return edit.text.includes(PEOPLE_MASK) ? { ...edit, text: completed(edit.text) } : edit;
+    return edit.text.includes(PEOPLE_MASK) ? withoutMaskSelected({ ...edit, text: completed(edit.text) }) : edit;
   };
 }
 
@@ -171,6 +181,6 @@ export function toggleBehindPeople(context: Context): Edit {
   return validated(context, {
     text: withItem(masked, [...steps(parentOf(path)), "elements"], last, inline(mask)),
     selected,
-    note: `“${labelOf(element)}” is now behind the people near the camera.`,
+    note: `“${labelOf(element)}” is now behind the people near the camera. If they hide it, enlarge or move it.`,
   });
 }
