@@ -76,6 +76,10 @@ function actionsOf(page, random, browserCopy) {
     async group() {
       for (const key of ["Control+a", "Control+g"]) await page.locator(".frame").press(key);
     },
+    async shapes() {
+      await showTab(page, "Properties");
+      await click(await any(".shapes button, .reach button"));
+    },
     style: async () => click(await any(".styles button")),
     async variable() {
       await showTab(page, "Properties");

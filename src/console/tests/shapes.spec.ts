@@ -3,6 +3,8 @@ import { expect, test as unit } from "@playwright/test";
 import { align, nudge, place } from "../play/commands/align";
 import { addKeyframe } from "../play/commands/animate";
 import { onEffectiveFields } from "../play/commands/effective";
+import { group, ungroup } from "../play/commands/grouping";
+import { withField } from "../play/commands/seeds";
 import { withPreset } from "../play/commands/presets";
 import { withVariableRenamed } from "../play/commands/renaming";
 import { duplicate } from "../play/commands/sequence";
@@ -121,6 +123,27 @@ test("a gesture changes the pixels of its own shape alone", async ({ request }) 
   expect(await changedShapes(request, DESIGN, animated)).toEqual([]);
 });
 
+test("a group holds together in every shape, and can be ungrouped after a drag", async ({ request }) => {
+  const pair = [
+    { use: "plate", x: "30%", y: "30%", variants: [{ if: "canvas.landscape", x: "5%" }] },
+    { use: "plate", x: "70%", y: "60%", variants: [{ if: "canvas.portrait", y: "50%" }] },
+  ];
+  const grouped = await edited(
+    request,
+    { ...DESIGN, elements: pair },
+    SEAL,
+    () => (context) => group({ ...context, selection: [SEAL, "elements[1]"] }),
+  );
+  async function distanceIn(ratio) {
+    const [, one, other] = (await preview(request, grouped, { ratio })).layout.boxes;
+    return [0, 1].map((axis) => Math.round(one.corners[axis] - other.corners[axis]));
+  }
+  // These two have the same shorter side.
+  expect(await distanceIn("16:9")).toEqual(await distanceIn("1:1"));
+  const ungrouped = await edited(request, await edited(request, grouped, SEAL, nudged), SEAL, () => ungroup);
+  expect(ungrouped.elements).toMatchObject([{ use: "plate" }, { use: "plate" }]);
+});
+
 test("a resize keeps the variants for other data", async ({ request }) => {
   const long = { dish: "Mushroom soup" };
   const resize = (placement) => place(placement, { font_size: 14 });
@@ -193,6 +216,21 @@ unit("other commands see effective fields, and leave a use as short as it was", 
   expect(() => written({ use: "dots" }, filled)).toThrow("has its own content");
 });
 
+unit("a width beside an aspect ratio gets no height", () => {
+  expect(JSON.parse(withField('{"aspect_ratio": 2}', ["width"], 640))).toEqual({ aspect_ratio: 2, width: 640 });
+});
+
+unit("each copy of a repeat has its own variants, which stay known when its path changes", () => {
+  const variants = [{ if: "loop.first", x: 1 }];
+  const repeated = { type: "shape", repeat: { over: "range(2)", as: "step" }, variants };
+  const spans = [[`${SEAL}.variants[0]`], undefined].map((variants) => ({ path: SEAL, start: 0, end: 1, variants }));
+  const known = { composition: { elements: [repeated] }, layout: { elements: spans } };
+  const keptOf = (elements, copyIndex) => keptIn({ elements }, known, { time: 0, copyIndex });
+  expect(keptOf([repeated], 0)).toEqual({ [SEAL]: [`${SEAL}.variants[0]`] });
+  expect(keptOf([repeated], 1)).toEqual({ [SEAL]: [] });
+  expect(keptOf([{ type: "text" }, repeated], 0)).toEqual({ "elements[1]": ["elements[1].variants[0]"] });
+});
+
 unit("flattening keeps the text, and no formula leaves its definition", () => {
   const kept = { [SEAL]: [`${SEAL}.variants[0]`] };
   const rules = { reach: "shape", shapes: shapesOf(DESIGN, {}) };
@@ -211,6 +249,14 @@ test("a use is one element, and the other shapes show what an edit did", async (
   const panel = page.getByRole("region", { name: "Properties" });
   const field = (label) => panel.getByLabel(label, { exact: true });
   const problems = page.getByRole("log");
+  const small = { running: 0, most: 0 };
+  await page.route("**/v1/preview", async (route) => {
+    if (route.request().postDataJSON().preview_width !== 160) return route.continue();
+    small.most = Math.max(small.most, ++small.running);
+    const response = await route.fetch();
+    small.running--;
+    return route.fulfill({ response });
+  });
   await page.goto(`/play#${encodeURIComponent(JSON.stringify(DESIGN))}`);
   await expect(problems).toHaveText("No problems.");
   await expect(page.locator(".shapes img")).toHaveCount(3);
@@ -249,4 +295,5 @@ test("a use is one element, and the other shapes show what an edit did", async (
   await button(panel, "Reset Font size").click();
   await expectDraft(page).not.toHaveProperty("elements.1.elements.0.variants");
   await expect(problems).toHaveText("No problems.");
+  expect(small.most, "small previews at a time").toBe(1);
 });

@@ -2,6 +2,7 @@
 import { expect, test as unit } from "@playwright/test";
 import { bindingOf } from "../play/document/bindings";
 import { branchesOf, withBranch } from "../play/document/formulas";
+import { effective } from "../play/document/layers";
 import { restacked, rowsOf, stepped } from "../play/commands/stacking";
 import {
   button,
@@ -119,9 +120,9 @@ for (const name of TEMPLATES) {
     await choose(page, "Examples", name);
     await settled(page);
     const composition = await draft(page);
-    const paths = await page.locator("polygon").evaluateAll((boxes) => boxes.map((box) => box.dataset.path));
+    const paths = await page.locator("polygon[data-path]").evaluateAll((boxes) => boxes.map((box) => box.dataset.path));
     const texts = [...new Set(paths)].filter(
-      (path) => path.match(/\d+/g).reduce((one, index) => one.elements[index], composition).type === "text",
+      (path) => path.match(/\d+/g).reduce((one, index) => one.elements[index], effective(composition)).type === "text",
     );
     expect(texts.length).toBeGreaterThan(1);
     for (const path of texts) {

@@ -14,6 +14,7 @@ import {
   parse,
   steps,
 } from "../document/composition";
+import { fieldNamesOf } from "../document/flat";
 import { AXES, type Vector, add, boundsOf, cornersOf, perAxis, pointAt, times, toBasis } from "../document/geometry";
 import { sourceAt, withFields, withItem, without } from "../document/json";
 import { listOf, wordsOf } from "../document/labels";
@@ -146,7 +147,8 @@ export function group(context: Context): Edit {
   const top = indexOf(first.box.path);
   const index = top - paths.filter((path) => indexOf(path) < top).length;
   const edit = inserted(text, childPath(parent, index), source);
-  return validated(context, { ...edit, selection: [edit.selected] });
+  // The positions that other shapes had mean nothing in the new box.
+  return validated(context, { ...edit, selection: [edit.selected], reach: "all" });
 }
 
 export function ungroup(context: Context): Edit {
@@ -156,7 +158,7 @@ export function ungroup(context: Context): Edit {
   if (!outer || !isGroup(outer.element) || outer.box.in_flow)
     throw new Error("Select a group of freely placed elements.");
   const { box, element, layout, size } = outer;
-  const own = Object.keys(element).filter(
+  const own = fieldNamesOf(element).filter(
     (name) => !PLAIN.includes(name) || (name === "time" && typeof element.time !== "number"),
   );
   if (own.length)
@@ -190,5 +192,5 @@ export function ungroup(context: Context): Edit {
     text = withInnerTimesShifted(text, place, child, Number(time) || 0);
     selection.push(place);
   }
-  return validated(context, { text, selected: selection.at(-1) ?? "", selection });
+  return validated(context, { text, selected: selection.at(-1) ?? "", selection, reach: "all" });
 }

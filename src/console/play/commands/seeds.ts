@@ -51,7 +51,9 @@ export function withField(original: string, location: JSONPath, value: unknown):
   if (location.join() === "output_format") return withFormat(original, value);
   if (value === undefined) return without(original, location);
   const owner = location.slice(0, -1);
-  const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : NEEDED_ON_CANVAS;
+  // An aspect ratio gives the other side.
+  const onCanvas = nodeAt(original, ["aspect_ratio"]) ? {} : NEEDED_ON_CANVAS;
+  const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : onCanvas;
   return Object.entries((value !== false && table[String(location.at(-1))]) || {})
     .filter(([name]) => !nodeAt(original, [...owner, name]))
     .reduce((text, [name, needed]) => withValue(text, [...owner, name], needed), withValue(original, location, value));

@@ -25,13 +25,20 @@ const OF_ELEMENT = "$element";
 const OF_ITEM = "$item";
 
 interface Note {
-  /** The effective value of each field that a definition or a kept variant sets. */
+  /** The fields that a definition or a variant sets. */
+  names: string[];
+  /** Their effective values, and those that the item itself has. */
   shown: Values;
-  /** Those of them that the item itself has. */
   own: Values;
   kept: string[];
   isUse: boolean;
   isClosed: boolean;
+}
+
+/** The fields that an element of a flattened text has in any shape, apart from those that say where they come from. */
+export function fieldNamesOf(element: Values): string[] {
+  const names = [...Object.keys(element), ...((element[OF_ELEMENT] as Note | undefined)?.names ?? [])];
+  return [...new Set(names)].filter((name) => ![OF_ELEMENT, "use", "values", "variants", "comment"].includes(name));
 }
 
 function keptConditions(item: Values, path: string, kept: Kept): string[] {
@@ -46,8 +53,8 @@ function withItemsFlattened(text: string, composition: Composition, paths: strin
     const item = valueAt(composition, steps(path));
     const node = root && findNodeAtLocation(root, steps(path));
     if (!node || !isLayered(item)) return [];
-    const layers = applying(layersOf(composition, item, path), kept[path]);
-    const fields = mergedFields(layers);
+    const layers = layersOf(composition, item, path);
+    const fields = mergedFields(applying(layers, kept[path]));
     const names = Object.keys(mergedFields(layers.filter((layer) => layer.path !== path)));
     const entry = (name: string, source: string): string => `${JSON.stringify(name)}: ${source}`;
     // The item's own values keep their formatting.
@@ -56,12 +63,13 @@ function withItemsFlattened(text: string, composition: Composition, paths: strin
       return value ? [entry(name, sourceOfNode(text, value))] : [];
     });
     const note: Omit<Note, "own"> = {
+      names,
       shown: Object.fromEntries(names.map((name) => [name, fields[name]])),
       kept: keptConditions(item, path, kept),
       isUse: typeof item.use === "string",
       isClosed: isClosed(composition, item),
     };
-    const sources = names.map((name) => [name, inline(fields[name])] as const);
+    const sources = names.filter((name) => name in fields).map((name) => [name, inline(fields[name])] as const);
     const noteSource = `{${entry("own", `{${own.join()}}`)}, ${inline(note).slice(1)}`;
     return fieldChanges(text, node, new Map([...sources, [key, noteSource]]));
   });
@@ -121,7 +129,7 @@ function withItemsRestored(text: string, key: string, rules: Rules): string {
     if (note.isClosed && item.use && item.elements)
       throw new Error(`Not applied: the component “${asText(item.use)}” has its own content, and takes no other.`);
     // An item that no longer uses its definition keeps the fields that it had from it.
-    const names = note.isUse && !item.use ? [] : Object.keys(note.shown);
+    const names = note.isUse && !item.use ? [] : note.names;
     pending.push({ location, kept: note.kept, changes: changesOf(note.shown, item, names) });
     const sources = names.map((name) => {
       const own = findNodeAtLocation(node, [key, "own", name]);
@@ -134,16 +142,18 @@ function withItemsRestored(text: string, key: string, rules: Rules): string {
 
 /**
  * The inverse of `flattened`, for a text that a command has made of `flattened(original, kept)`. Unless the reach is
- * automatic, the command has left every element at its path.
+ * automatic, the command has left every element at its path, or has changed their number.
  */
 export function restored(edited: string, original: string, kept: Kept, rules: Rules): string {
   const automatic: Rules = { ...rules, reach: "automatic" };
   const text = withItemsRestored(edited, OF_ITEM, automatic);
   if (rules.reach === "automatic" || !rules.shapes) return withItemsRestored(text, OF_ELEMENT, automatic);
 
-  // The changes that the reach directs are taken back, and then written where they belong.
   const before = withElementsFlattened(original, kept);
   const after = parse(text);
+  if (elementsOf(after).size !== elementsOf(parse(before)).size) return withItemsRestored(text, OF_ELEMENT, rules);
+
+  // The changes that the reach directs are taken back, and then written where they belong.
   const beforeRoot = parseTree(before);
   const afterRoot = parseTree(text);
   const pending: Pending[] = [];
