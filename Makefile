@@ -138,7 +138,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
 	FRAMELANE_CASES=500 $(TEST) --test end_to_end -- speech::voices::rows
-	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store
+	FRAMELANE_CASES=100 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) npm --prefix src/console test -- random reel store ties
 	.ci/vulkan
 	.ci/setup portraits
 	$(TEST) --test end_to_end -- speech::portraits speech::people_footage speech::engine --ignored

@@ -137,7 +137,14 @@ export type ElementBox = {
   position: number[];
   used_at?: string | null;
 };
-export type ElementSpan = { end: number; path: string; start: number; used_at?: string | null; variants?: string[] };
+export type ElementSpan = {
+  end: number;
+  parts?: number[][];
+  path: string;
+  start: number;
+  used_at?: string | null;
+  variants?: string[];
+};
 export type ElementSummary = {
   duration?: number | null;
   id?: string | null;

@@ -1,6 +1,5 @@
 /** A blur hides its clip in every frame, whatever is done to the clip. */
 import { execSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { expect, test as unit } from "@playwright/test";
 import { withCover } from "../play/commands/blur";
 import { group } from "../play/commands/grouping";
@@ -13,13 +12,13 @@ import { restacked, rowsOf } from "../play/commands/stacking";
 import { retype } from "../play/commands/typed-times";
 import { elementsOf } from "../play/document/composition";
 import { estimate } from "../play/document/estimate";
+import { editorOn, uploaded } from "./commands";
 import {
   button,
   draft,
   dragSeconds,
   expectDraft,
   finished,
-  post,
   replace,
   seededRandom,
   seek,
@@ -55,8 +54,7 @@ function edited(elements, command, { index, time = 0 } = {}) {
   });
   const text = JSON.stringify({ ...CANVAS, elements });
   const context = { text, selected, selection: selected ? [selected] : [], time, inspect };
-  const edit = command(context);
-  return JSON.parse((command.isRepaired ? edit : repaired(context, edit)).text).elements;
+  return JSON.parse((command.isRepaired ? command : repaired(command))(context).text).elements;
 }
 
 const typed = (name, value) => Object.assign(retype(name, value), { isRepaired: true });
@@ -228,37 +226,16 @@ unit("a blur is deleted and pasted with its clip, and cannot be separated from i
 });
 
 test("after random edits, the server shows each blur on the frames that it hid", async ({ request }) => {
-  const upload = await post(request, "/v1/uploads", { filename: "card.mp4", content_type: "video/mp4" });
-  await request.put(upload.upload_url, { headers: upload.headers, data: readFileSync(footage("card")) });
-  await expect.poll(async () => (await (await request.get(`/v1/uploads/${upload.id}`)).json()).status).toBe("ready");
-  const layouts = new Map();
-  async function layoutOf(text) {
-    if (!layouts.has(text))
-      layouts.set(text, (await post(request, "/v1/preview", { ...JSON.parse(text), layout: true })).layout);
-    return layouts.get(text);
-  }
-  /** Repeats a command until it has had the server's layouts. */
-  async function run(text, command, selected, time) {
-    for (;;) {
-      const missing = [];
-      function inspect(text) {
-        if (!layouts.has(text)) missing.push(text);
-        const layout = layouts.get(text) ?? estimate(JSON.parse(text), undefined, time, () => 5);
-        return { layout, isValid: true, problems: [] };
-      }
-      const context = { text, selected, selection: [selected], time, inspect };
-      const edit = command(context);
-      const result = (command.isRepaired ? edit : repaired(context, edit)).text;
-      if (!missing.length) return result;
-      await layoutOf(missing[0]);
-    }
-  }
+  const source_url = await uploaded(request, footage("card"));
+  const { layoutOf, apply } = editorOn(request, 5);
+  const run = async (text, command, selected, time) =>
+    (await apply(command.isRepaired ? command : repaired(command), { text, selected, time })).text;
   /** The seconds of source that are hidden in the clips of each width, which a freeze frame keeps too. */
   const hidden = { "100%": [0, 5], "101%": [1, 4], "102%": [0, 0] };
   const elements = Object.keys(hidden).map((width, index) => ({
     type: "video",
     id: `clip${index}`,
-    source_url: upload.source_url,
+    source_url,
     width,
     time: index ? { after: `clip${index - 1}` } : 0,
   }));

@@ -159,7 +159,7 @@ test("titles stay with their footage, and a split clip's captions are styled and
   await button(page, "Split").click();
   await expectClips(page).toBe("red 0-1, red 1-2");
   await dragSeconds(page, bar(page, "red").first().locator(".end"), -0.5);
-  await expectDraft(page).toHaveProperty("elements.0.time", 1);
+  await expect(bar(page, "Title")).toHaveAttribute("title", "Title: 1.00 to 1.50 s");
   await bar(page, "Captions").last().click();
   await page.getByLabel("Font size", { exact: true }).fill("9");
   await page.locator("svg[data-current=true] polygon[data-selected=true]").dblclick();
@@ -170,7 +170,7 @@ test("titles stay with their footage, and a split clip's captions are styled and
   await expectDraft(page).toMatchObject({ elements: [{ font_size: 4 }, {}, {}, captions, captions] });
   await button(page, "Undo").click();
   await dragSeconds(page, bar(page, "red").last(), -0.4);
-  await expectDraft(page).toHaveProperty("elements.0.time", 0.5);
+  await expect(bar(page, "Title")).toHaveAttribute("title", "Title: 0.50 to 1.00 s");
   await button(page, "Delete").click();
   await expect(page.getByLabel("Timeline")).toContainText("/ 0.50 s");
 });

@@ -24,7 +24,7 @@ function editOf(composition, command, selected) {
     problems: [],
   });
   const context = { text: JSON.stringify(composition), selected, selection: [selected], time: 0, inspect };
-  return keepingPeopleInFront((context) => repaired(context, command(context)))(context);
+  return keepingPeopleInFront(repaired(command))(context);
 }
 
 const edited = (...input) => JSON.parse(editOf(...input).text);

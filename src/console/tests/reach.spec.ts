@@ -75,7 +75,7 @@ unit("a clip's trim gives the same document whether it is typed or dragged", () 
     const by = tenths(0.1, 1.5) * (mayGrow ? pick([1, -1]) : { start: 1, end: -1 }[grip]);
     const pull = { bar: { span, element }, grip, by, playhead: 0, reach: 0 };
     const landing = landingOf(JSON.parse(context.text), layout, pull);
-    const dragged = JSON.parse(repaired(context, retimed(context, span, grip, landing[grip])).text);
+    const dragged = JSON.parse(repaired((context) => retimed(context, span, grip, landing[grip]))(context).text);
     const field = element.type === "image" ? "duration" : { start: "in_point", end: "out_point" }[grip];
     const value = dragged.elements[chosen][field];
     expect(value, context.text).not.toBe(element[field]);
@@ -93,9 +93,20 @@ unit("at another speed, a cover keeps its frames and audio only moves", () => {
   ];
   const elements = elementsAfter(retype("speed", 0.5), { elements: [...chained([clip, clip]), ...overlays] }, 0);
   expect(elements.slice(2)).toEqual([
-    { ...overlays[0], time: 2, duration: 4, keyframes: keyframes(2) },
-    { ...overlays[1], duration: 9 },
-    { ...overlays[2], time: 2 },
+    {
+      ...overlays[0],
+      time: { with: "c0", source_time: 1 },
+      duration: { until: "c0", source_time: 3 },
+      keyframes: keyframes(2),
+    },
+    { ...overlays[1], time: { with: "c0" }, duration: { until: "c1", source_time: 1 } },
+    { ...overlays[2], time: { with: "c0", source_time: 1 } },
+  ]);
+  const spans = estimate({ elements }, undefined, 0, () => SOURCE_SECONDS).elements.slice(2);
+  expect(spans.map(({ start, end }) => [start, end])).toEqual([
+    [2, 6],
+    [0, 9],
+    [2, 4],
   ]);
 });
 

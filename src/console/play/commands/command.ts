@@ -23,6 +23,8 @@ export interface Context {
   selected: string;
   /** The playhead, in seconds. */
   time: number;
+  /** The texts that undo would restore, the newest last. */
+  earlier?: string[];
   /** The layout of a text at the playhead. */
   inspect: (text: string) => Inspection;
 }

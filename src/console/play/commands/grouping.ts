@@ -25,7 +25,7 @@ import { placementsFor } from "./align";
 import { inserted } from "./arrange";
 import { type Context, type Edit, outermost, rounded, validated } from "./command";
 import { ancestorsOf, obstacleOf } from "./flow";
-import { withInnerTimesShifted } from "./overlays";
+import { untied, withInnerTimesShifted } from "./ties";
 import { levelOf } from "./presets";
 import { stackOf } from "./stacking";
 
@@ -105,7 +105,8 @@ function enclosed(
   return { box, text };
 }
 
-export function group(context: Context): Edit {
+export function group(given: Context): Edit {
+  const context = untied(given, given.selection);
   const composition = parse(context.text);
   const chosen = outermost(context.selection);
   const parent = parentOf(chosen[0] ?? "");

@@ -43,7 +43,7 @@ import {
   validated,
 } from "./command";
 import { withCoversRaised } from "./covers";
-import { withInnerTimesShifted } from "./overlays";
+import { withInnerTimesShifted } from "./ties";
 import { sceneInView, selectedScene } from "./presets";
 import { covers, duplicate, withClip } from "./sequence";
 import { rowsOf } from "./stacking";

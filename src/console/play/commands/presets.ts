@@ -147,7 +147,7 @@ export function withPreset(context: Context, preset: Element): Edit {
   // It must not start after the frame that the preview shows.
   const frame = Math.floor(rounded(Math.max(0, Math.min(context.time, layout.duration - 1)) * layout.frame_rate));
   const time = Math.floor((1000 * frame) / layout.frame_rate) / 1000;
-  const duration = time + SECONDS < layout.duration ? SECONDS : "end";
+  const duration = rounded(Math.min(SECONDS, Math.floor(rounded(1000 * (layout.duration - time))) / 1000));
   return { ...edit, text: withFields(edit.text, steps(edit.selected), { duration, time }) };
 }
 

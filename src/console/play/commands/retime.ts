@@ -1,6 +1,6 @@
 /** Commands of the timeline: move, trim, split, freeze and close a gap. */
 import type { ElementSpan, FrameLayout } from "../../shared/api";
-import { chainOf, chainedAfter, clipsOf, isSingle, named } from "../document/clips";
+import { chainOf, chainedAfter, clipsOf, isInClip, isSingle, named } from "../document/clips";
 import {
   type Composition,
   type Element,
@@ -19,7 +19,7 @@ import {
   steps,
 } from "../document/composition";
 import type { Gap } from "../document/cuts";
-import { withFields, withValue, without } from "../document/json";
+import { nodeAt, withFields, withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
 import { isBehindPeople } from "../document/people";
 import { clipUnder, coversOf, referencesOf } from "../document/references";
@@ -38,7 +38,7 @@ import {
   withoutBrokenTransitions,
 } from "./command";
 import { withCoverMoved, withCoversFrozen, withCoversSplit } from "./covers";
-import { withInnerTimesShifted } from "./overlays";
+import { inSeconds, untied, withInnerTimesShifted, withTiesSplit } from "./ties";
 
 export type Grip = "body" | "start" | "end";
 /** The field that was typed. A drag of the end chooses one itself. */
@@ -97,7 +97,7 @@ export function obstacleToDrag(element: Element): string {
 /** Whether trimming its start leaves no gap: it is the first clip, or follows one. */
 export function staysInPlace(composition: Composition, path: string): boolean {
   const clip = clipsOf(composition, parentOf(path)).get(path);
-  return clip !== undefined && (isObject(clip.time) ? Boolean(clip.time.after && !clip.time.phrase) : !clip.time);
+  return clip !== undefined && (isObject(clip.time) ? Boolean(clip.time.after && !isInClip(clip.time)) : !clip.time);
 }
 
 /** The seconds of source before its start. */
@@ -165,6 +165,10 @@ function withEndKept(context: Context, text: string, { path, start }: ElementSpa
 
 /** Moves a grip to `time`. That of the body is the element's start. */
 export function retimed(context: Context, span: ElementSpan, grip: Grip, time: number, typed?: EndField): Edit {
+  return inSeconds(context, span.path, (context) => withGripAt(context, span, grip, time, typed));
+}
+
+function withGripAt(context: Context, span: ElementSpan, grip: Grip, time: number, typed?: EndField): Edit {
   const { path } = span;
   const composition = parse(context.text);
   const element = elementsOf(composition).get(path) ?? { type: "" };
@@ -219,7 +223,8 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
 }
 
 /** Splits the selected element at the playhead, or else the clip there. A cover means its clip. Selects the second part. */
-export function split(context: Context, roles: MotionRoles): Edit {
+export function split(given: Context, roles: MotionRoles): Edit {
+  const context = untied(given, [given.selected]);
   const layout = layoutOf(context);
   const time = Math.round(context.time * layout.frame_rate) / layout.frame_rate;
   const composition = parse(context.text);
@@ -256,7 +261,8 @@ export function split(context: Context, roles: MotionRoles): Edit {
   let text = copied;
   // What refers to the element's end now means that of the second part.
   for (const { field, location, value } of referencesOf(parse(copied))) {
-    if (value === id && ["after", "until", "from_id"].includes(String(field.at(-1))))
+    const isEnd = ["after", "until", "from_id"].includes(String(field.at(-1)));
+    if (value === id && isEnd && !nodeAt(copied, [...location.slice(0, -1), "source_time"]))
       text = withValue(text, location, named(copied, second).id);
   }
   function edit(path: string, fields: Values, dropped: Role): void {
@@ -268,6 +274,7 @@ export function split(context: Context, roles: MotionRoles): Edit {
   edit(first, { ...endTrimmed(element, span, time), fade_out_duration: undefined }, "exit");
   const entrance = { fade_in_duration: undefined, animation_preset: undefined };
   edit(second, { time: { after: id }, ...startTrimmed(element, time - span.start), ...entrance }, "entrance");
+  text = withTiesSplit(text, id, elementsOf(parse(text)).get(second) ?? element, time - span.start);
   text = withCaptionsCopied(text, first, second);
   const seconds = { cut: time - span.start, length: span.end - span.start };
   return withoutBrokenTransitions(context, withCoversSplit(text, { first, second }, seconds, roles));

@@ -5,6 +5,7 @@
 import {
   type Composition,
   type Element,
+  type Values,
   asText,
   childrenOf,
   containerAt,
@@ -37,6 +38,11 @@ export function isSingle(element?: Element): boolean {
   return !element?.repeat && !element?.if && !element?.unless;
 }
 
+/** Whether a relative time means a moment within its clip, and not an end of it. */
+export function isInClip({ phrase, source_time }: Values): boolean {
+  return Boolean(phrase) || source_time !== undefined;
+}
+
 /** A scene that is only a voice and its captions. */
 export function isNarration(element: Element): boolean {
   const inner = [...elementsOf(element).values()];
@@ -60,7 +66,8 @@ export function chainsOf(composition: Composition, parent: string): string[][] {
   const paths = new Map([...clips].flatMap(([path, clip]) => (clip.id && isSingle(clip) ? [[clip.id, path]] : [])));
   const successors = new Map<string, string>();
   for (const [path, clip] of clips) {
-    const previous = isObject(clip.time) && !clip.time.phrase && isSingle(clip) && paths.get(asText(clip.time.after));
+    const previous =
+      isObject(clip.time) && !isInClip(clip.time) && isSingle(clip) && paths.get(asText(clip.time.after));
     if (previous && !successors.has(previous)) successors.set(previous, path);
   }
   const later = new Set(successors.values());
@@ -124,7 +131,7 @@ export function rechained(original: string, before: string[], after: string[]): 
     if (cut > 0) text = withFields(text, location, { from_id: idOf(after[cut - 1]), to_id: idOf(after[cut]) });
   }
   if (!isObject(composition.duration) || composition.duration.until !== idOf(before.at(-1))) return text;
-  if (composition.duration.phrase) return text;
+  if (isInClip(composition.duration)) return text;
   if (after.length) return withValue(text, ["duration", "until"], idOf(after.at(-1)));
   return parentOf(head) ? text : withFields(text, [], { duration: durationUntil(start) });
 }

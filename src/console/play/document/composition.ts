@@ -137,7 +137,16 @@ export function pathOf(location: JSONPath): string {
 /** Equal for compositions, or lists of elements, with the same structure, times and transitions. */
 export function timingOf(value: Composition | Element[]): string {
   const fields = "elements transitions type id from_id to_id time duration after with offset in_point out_point speed";
-  return JSON.stringify(value, [...fields.split(" "), "until", "of", "factor", "phrase", "occurrence", "fit_speed"]);
+  return JSON.stringify(value, [
+    ...fields.split(" "),
+    "until",
+    "of",
+    "factor",
+    "phrase",
+    "occurrence",
+    "source_time",
+    "fit_speed",
+  ]);
 }
 
 /** JSON on one line, with spaces. */

@@ -1,6 +1,6 @@
 /** The common rules of the server's timing. What they do not cover keeps the time that it was last drawn with. */
 import { isSingle } from "./clips";
-import { type Composition, type Element, asText, childrenOf, elementsOf, isObject } from "./composition";
+import { type Composition, type Element, type Values, asText, childrenOf, elementsOf, isObject } from "./composition";
 import type { Known, Layout, Span } from "./layout";
 
 /** Seconds of a source, if they are known. */
@@ -46,9 +46,19 @@ export function estimateTimes(
   const old = new Set(successors.values());
   const byId = new Map<unknown, Span>();
 
+  const clips = new Map<unknown, Element>([...elementsOf(composition).values()].map((one) => [one.id, one]));
+
+  /** When a clip plays a `source_time`, if it has no cuts. */
+  function playedAt(id: unknown, { source_time }: Values): number | undefined {
+    const span = byId.get(id);
+    const { in_point, speed } = clips.get(id) ?? { type: "" };
+    const elapsed = (Number(source_time) - Number(in_point ?? 0)) / Number(speed ?? 1);
+    return span && Number.isFinite(elapsed) ? Math.min(span.start + Math.max(0, elapsed), span.end) : undefined;
+  }
   function startOf({ time }: Element, origin: number): number | undefined {
     if (!isObject(time)) return typeof time === "number" ? origin + time : undefined;
-    const anchor = time.after ? byId.get(time.after)?.end : byId.get(time.with)?.start;
+    const anchor =
+      playedAt(time.with ?? time.after, time) ?? (time.after ? byId.get(time.after)?.end : byId.get(time.with)?.start);
     return time.phrase || !Number.isFinite(anchor) ? undefined : Number(anchor) + (Number(time.offset) || 0);
   }
   /** Infinity stands for the container's end. */
@@ -57,7 +67,9 @@ export function estimateTimes(
     if (!isObject(duration)) return typeof duration === "number" ? start + duration : undefined;
     const other = byId.get(duration.of ?? duration.until);
     if (!other || duration.phrase) return undefined;
-    const end = duration.of ? start + (other.end - other.start) * (Number(duration.factor) || 1) : other.end;
+    const end = duration.of
+      ? start + (other.end - other.start) * (Number(duration.factor) || 1)
+      : (playedAt(duration.until, duration) ?? other.end);
     return end + (Number(duration.offset) || 0);
   }
   function naturalEnd(element: Element, start: number, children: Span[], was?: Previous): number {
@@ -86,7 +98,7 @@ export function estimateTimes(
         const start = startOf(element, origin) ?? (isScene && !element.time ? nextScene : origin + delay);
         const children = spansIn(path, start, was);
         const end = statedEnd(element.duration, start) ?? naturalEnd(element, start, children, was);
-        const span = { ...was?.span, path, start, end };
+        const span = { ...was?.span, path, start, end, parts: undefined };
         for (const child of children) child.end = Math.min(child.end, end);
         if (isScene && Number.isFinite(end)) nextScene = end;
         if (element.id) byId.set(element.id, span);

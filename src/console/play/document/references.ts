@@ -120,7 +120,8 @@ export function captionsOf(composition: Composition, path: string): string[] {
  * from that or has a backdrop filter. Formulas and phrases do not tell which frames it hides.
  */
 export function coveredId({ type, time, duration, backdrop_blur, backdrop_pixelate }: Element): string | undefined {
-  if (type !== "shape" || !isObject(time) || time.phrase || typeof time.offset === "string") return undefined;
+  if (type !== "shape" || !isObject(time) || time.phrase || "source_time" in time || typeof time.offset === "string")
+    return undefined;
   const isTied = isObject(duration)
     ? duration.of === time.with && ![duration.offset, duration.factor].some((value) => typeof value === "string")
     : typeof duration === "number" && (backdrop_blur ?? backdrop_pixelate);

@@ -5,14 +5,16 @@ import { useState } from "preact/hooks";
 import { Empty } from "../../shared/components";
 import { editWords } from "../canvas/words";
 import { ALIGNMENTS, type Alignment, align, distribute } from "../commands/align";
+import { spanOf } from "../commands/command";
 import { group, ungroup } from "../commands/grouping";
 import { type Element, asText, containerAt, labelOf, parentOf, steps } from "../document/composition";
 import { canvasFieldsOf, fieldsOf, isExpression } from "../document/fields";
+import { secondsOf } from "../document/footage";
 import { withFields } from "../document/json";
 import { applying, layersOf } from "../document/layers";
 import { isGroup } from "../document/placement";
 import { run } from "../state/dispatch";
-import { checked } from "../state/preview";
+import { checked, layout } from "../state/preview";
 import * as store from "../state/store";
 import { Icon, IconButton, iconOf } from "../widgets/icons";
 import { Segments } from "../widgets/panes";
@@ -124,7 +126,8 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
   const query = isOneOfSeveral ? "" : search.trim();
   const sections = isOneKind && !query ? sectionsOf(element, { isInFlow, isOneOfSeveral }) : [];
   const others = all.filter(({ name }) => !sections.some(([, names]) => names.includes(name)));
-  const owner = { panel, location: steps(selected), values: element ?? composition };
+  const values = element ? { ...element, ...secondsOf(element, spanOf(layout.value, selected)) } : composition;
+  const owner = { panel, location: steps(selected), values };
   const isMoreOpen = showsMore || others.some(({ name }) => errorsAt(panel, [...owner.location, name]).length);
   const extras: Record<string, JSX.Element | false> = {
     Size: <Ratios panel={panel} />,

@@ -8,6 +8,7 @@ import { withPose } from "../commands/animate";
 import { declarationOf } from "../commands/declare";
 import { squareFields } from "../commands/gestures";
 import { withField, withSeed } from "../commands/seeds";
+import { keepingOverlays } from "../commands/overlays";
 import { TIMES, retype } from "../commands/typed-times";
 import { withoutLostWords } from "../commands/word-styles";
 import { variablesIn } from "../document/bindings";
@@ -79,11 +80,11 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
 /** Applies a change of the text to the whole selection, as one undo step or as part of `group`. */
 export function change({ selected }: Panel, edit: (text: string) => string, group?: string): void {
   run(
-    ({ text, selection }) => ({
+    keepingOverlays(({ text, selection }) => ({
       text: withTwinsRestyled(text, edit(text), selected, selection),
       selected,
       kind: "field",
-    }),
+    })),
     { isVerbatim: true, group },
   );
 }

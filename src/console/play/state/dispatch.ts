@@ -40,7 +40,12 @@ function bound(command: Command, { isWholeText }: Options): (text: string) => At
   const drawn = frame.value;
   const values = store.values.value;
   const time = ui.time.value;
-  const scope = { selected: store.selected.value, selection: store.selection.value, time };
+  const scope = {
+    selected: store.selected.value,
+    selection: store.selection.value,
+    time,
+    earlier: store.earlier.value,
+  };
   const viewpoint = store.viewpoint.value;
   const coverage = { shapes: viewpoint.shapes, reach: ui.reach.value };
   const keyOf = (text: string): string => JSON.stringify([time, values]) + text;
@@ -199,7 +204,7 @@ interface Options {
 /** Runs a command, for a caller that shows its error itself. */
 export function runOrThrow(command: Command, options: Options = {}): void {
   const { isVerbatim, isWholeText, reveals } = options;
-  const edit = commit(isVerbatim || isWholeText ? command : (context) => repaired(context, command(context)), options);
+  const edit = commit(isVerbatim || isWholeText ? command : repaired(command), options);
   if (reveals && edit.time === undefined) reveal(edit.selected);
 }
 

@@ -67,6 +67,7 @@ export const canUndo = computed(() => state.value.past.length > 0);
 export const canRedo = computed(() => state.value.future.length > 0);
 export const present = computed(() => state.value.present);
 export const steps = computed(() => [...state.value.past, state.value.present, ...state.value.future]);
+export const earlier = computed(() => state.value.past.map(({ text }) => text));
 export const text = computed(() => present.value.text);
 /** The composition as it is written, which requests need. */
 export const written = computed(() => compositionOf(text.value));
