@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import { expect, test as unit } from "@playwright/test";
 import { repaired } from "../play/commands/overlays";
 import { keepingPeopleInFront, toggleBehindPeople } from "../play/commands/people";
+import { split } from "../play/commands/retime";
 import { remove } from "../play/commands/sequence";
 import { estimate } from "../play/document/estimate";
 import { audit, button, draft, dragSeconds, finished, replace, seek, settled, test } from "./fixtures";
@@ -67,6 +68,20 @@ unit("a cutout has the framing of its clip in every shape, and neither its colou
   expect(edited(after, remove, "elements[1]").elements.at(-1).elements).toEqual([]);
   expect(editOf(after, remove, "elements[3]").selected).toBe("elements[2]");
   expect(() => edited(before, toggleBehindPeople, "elements[1]")).toThrow("over a clip");
+});
+
+unit("a title that is tied to its clip keeps its mask, which is tied to nothing", () => {
+  const text = { type: "text", text: "Hi", time: 6, duration: 2 };
+  const clips = [video("a"), video("b", { time: { after: "a" } })];
+  const behind = edited({ ...CANVAS, elements: [text, ...clips] }, toggleBehindPeople, "elements[0]");
+  const parted = edited(behind, (context) => split({ ...context, time: 7 }, {}), "elements[2]");
+  const [title, first, second, mask] = edited(parted, remove, "elements[1]").elements;
+  expect(title).toMatchObject({ time: { with: "b", source_time: 1 }, mask: mask.id });
+  expect(mask.time).toBe(0);
+  expect(mask.elements).toMatchObject([
+    { source_url: first.source_url, out_point: 2 },
+    { time: second.time, in_point: 2 },
+  ]);
 });
 
 /** 4 s of a blue figure that crosses a green screen, with a tone. */
