@@ -46,7 +46,8 @@ import { withCoversCopied } from "./covers";
 import { levelOf, topLevel } from "./presets";
 import { removed } from "./removal";
 
-const INSET = { width: "36%", height: "auto", x: "96%", x_anchor: "100%", y: "6%", y_anchor: 0 };
+/** The top right corner. The anchor stays in the middle, as it is also the pivot. */
+const INSET = { width: "36%", height: "36%", x: "78%", y: "24%" };
 
 /** Whether the scene at `path` is timed by its place among the scenes. */
 function isSequenced(text: string, path: string): boolean {
