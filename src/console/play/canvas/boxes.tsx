@@ -208,7 +208,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
           const drawn = isSolid(placement) ? [] : parts;
           return [
             <polygon
-              points={pointsOf(corners).join(" ")}
+              points={(placement.isFrame ? cornersOf(placement.quad) : pointsOf(corners)).join(" ")}
               data-index={index}
               data-path={path}
               data-selected={isSelected && !gesture}
@@ -224,6 +224,7 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
               <polygon
                 points={pointsOf(part).join(" ")}
                 data-index={index}
+                data-part-of={path}
                 data-solid
                 onPointerDown={(event) => press(event, placement)}
               >

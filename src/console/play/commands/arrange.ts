@@ -16,6 +16,8 @@ import {
 import { sourceAt, withItem, withItemMoved, withValue } from "../document/json";
 import { groupsOf, idsOf, mapIds, masksOf, referencesOf, targetsOf } from "../document/references";
 import type { Edit } from "./command";
+import { withDefinitionsOf } from "./definitions";
+import { withCopyPaired } from "./morph";
 
 /** The scenes of a list, in the order in which they play. */
 function scenesOf(text: string, parent: string): { path: string; scene: Element }[] {
@@ -121,5 +123,7 @@ export function duplicated(original: string, path: string): Edit {
   const after = (offset: number): string => childPath(parentOf(path), indexOf(path) + 1 + offset);
   for (const [offset, root] of roots.entries())
     text = inserted(text, after(offset), sourceAt(renamed, steps(root))).text;
-  return { text, selected: after(0) };
+  // A definition that names a copied element is copied too.
+  for (const offset of roots.keys()) text = withDefinitionsOf(parse(renamed), text, steps(after(offset)));
+  return { text: withCopyPaired(text, path, after(0)), selected: after(0) };
 }

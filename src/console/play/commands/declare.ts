@@ -1,6 +1,6 @@
 /** Turns a field's value into a variable, whose default it becomes. */
 import { type JSONPath, visit } from "jsonc-parser";
-import { type Composition, type Values, asText, parse, steps, valueAt } from "../document/composition";
+import { type Composition, type Values, asText, isTemplate, parse, steps, valueAt } from "../document/composition";
 import { type Field, amountOf, isExpression } from "../document/fields";
 import { withValue } from "../document/json";
 import { wordsOf } from "../document/labels";
@@ -41,8 +41,8 @@ export function declarationOf(composition: Composition, field: Field, value: unk
       return number && { ...declare({ default: number.amount, ...limits }), unit: number.unit };
     }
     case "text": {
-      const literal = composition.variables ? asText(value).replaceAll("\\{{", "{{") : value;
-      return TEXT_FIELDS.includes(name) ? declare({ default: literal }) : undefined;
+      const literal = isTemplate(composition) ? asText(value).replaceAll("\\{{", "{{") : value;
+      return TEXT_FIELDS.includes(name) || field.isParameter ? declare({ default: literal }) : undefined;
     }
     case "color":
       return CSS.supports("color", asText(value)) ? declare() : undefined;
@@ -113,12 +113,13 @@ export function fitFields({ box, element, layout, outline }: Placement): Values 
   return room < limit ? { ...fields, max_width: `${Math.ceil((100 * room) / layout.width)}vw` } : fields;
 }
 
-/** The names of variables, of `let` and `repeat` at any depth, and of the expression language. */
+/** The names of variables and parameters, of `let` and `repeat` at any depth, and of the expression language. */
 export function takenNames(text: string): Set<string> {
   const names = new Set([...KEYWORDS, ...Object.keys(parse(text).variables ?? {})]);
   visit(text, {
     onObjectProperty(name, _offset, _length, _line, _column, path) {
-      if (path().at(-1) === "let") names.add(name);
+      const owner = path();
+      if (owner.at(-1) === "let" || (owner[0] === "define" && owner.slice(2).join() === "variables")) names.add(name);
     },
     onLiteralValue(value, _offset, _length, _line, _column, path) {
       if (path().slice(-2).join(".") === "repeat.as") names.add(asText(value));
@@ -127,8 +128,9 @@ export function takenNames(text: string): Set<string> {
   return names;
 }
 
-/** The first variable makes a template, in which literal braces need a backslash. */
-function withBracesEscaped(text: string): string {
+/** The first variable or definition makes a template, in which literal braces need a backslash. */
+export function asTemplate(text: string): string {
+  if (isTemplate(parse(text))) return text;
   const strings = new Map<JSONPath, string>();
   visit(text, {
     onLiteralValue(value, _offset, _length, _line, _column, path) {
@@ -139,19 +141,19 @@ function withBracesEscaped(text: string): string {
 }
 
 /** Throws if a name is invalid or taken. */
-export function expectFree(original: string, name: string): void {
+export function expectFree(original: string, name: string, taken = takenNames(original)): void {
   if (!NAME.test(name) || new Blob([name]).size > MAX_NAME_BYTES)
     throw new Error(
       `A name has up to ${MAX_NAME_BYTES} letters, digits and underscores, and does not start with a digit.`,
     );
-  if (takenNames(original).has(name))
+  if (taken.has(name) || KEYWORDS.includes(name))
     throw new Error(`The name “${name}” is taken by a variable or a keyword. Choose another.`);
 }
 
 /** `path` is that of the object that has the field. */
 export function declared(original: string, path: string, name: string, declaration: Declaration): Edit {
   expectFree(original, name);
-  let text = parse(original).variables ? original : withBracesEscaped(original);
+  let text = asTemplate(original);
   text = withPlaceholder(text, path, name, declaration);
   return { text: withValue(text, ["variables", name], declaration.variable), selected: path };
 }
@@ -168,7 +170,7 @@ export function withTypedVariables(original: string, location: JSONPath): { text
     return `{{${nameOf(words)}}}`;
   });
   if (!examples.size) return { text: original, names: [] };
-  let text = withValue(parse(original).variables ? original : withBracesEscaped(original), location, written);
+  let text = withValue(asTemplate(original), location, written);
   for (const [name, example] of examples) text = withValue(text, ["variables", name], { type: "text", example });
   return { text, names: [...examples.keys()] };
 }

@@ -200,7 +200,17 @@ export function pan({ element, quad, size }: Placement, pointer: Vector, ratio: 
 }
 
 /** The handles whose fields are plain values. */
-export function handlesOf({ box, element, quad, outline, stated, anchor, isFree, animated }: Placement): Handle[] {
+export function handlesOf({
+  box,
+  element,
+  quad,
+  outline,
+  stated,
+  anchor,
+  isFree,
+  isFrame,
+  animated,
+}: Placement): Handle[] {
   const isText = element.type === "text";
   function isResizable(axis: Axis): boolean {
     if (element.keyframes?.[SIZE[axis]]) return false;
@@ -214,9 +224,9 @@ export function handlesOf({ box, element, quad, outline, stated, anchor, isFree,
       const pivot = perAxis((axis) => (isText ? 0.5 : 1 - at[axis]));
       return [{ name, at, axes, quad: outline, pivot, scales: "scale" }];
     }
-    if (isGroup(element))
+    if (isGroup(element) || isFrame)
       return axes.length === 2 && isDraggable(element, "scale")
-        ? [{ name, at, axes, quad, pivot: [0.5, 0.5], scales: "scale" }]
+        ? [{ name, at, axes, quad, pivot: isFrame ? anchor : [0.5, 0.5], scales: "scale" }]
         : [];
     if (isText && axes.length === 2)
       return hasFontSize ? [{ name, at, axes, quad: outline, pivot: [0.5, 0.5], scales: "font_size" }] : [];

@@ -58,7 +58,7 @@ function expectMovable(member: Placement): void {
 }
 
 /** The time from the first start to the last end, as far as they are numbers. */
-function timesOf(members: Element[]): { time?: number; duration?: number } {
+export function timesOf(members: Element[]): { time?: number; duration?: number } {
   if (members.some(({ time = 0 }) => typeof time !== "number")) return {};
   const time = Math.min(...members.map(({ time = 0 }) => Number(time)));
   const end = Math.max(...members.map(({ time = 0, duration }) => Number(time) + Number(duration)));

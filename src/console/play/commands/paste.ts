@@ -2,12 +2,12 @@
 import { clipsOf } from "../document/clips";
 import {
   type Composition,
-  type Element,
   type Values,
   childPath,
   childrenOf,
   elementsOf,
   inline,
+  isContainer,
   parentOf,
   parse,
   scenesAbove,
@@ -16,6 +16,7 @@ import {
 } from "../document/composition";
 import { INHERITED, inheritedValue } from "../document/fields";
 import { withFields, withValue, without } from "../document/json";
+import { listOf } from "../document/labels";
 import type { Layout } from "../document/layout";
 import { successorsOf } from "../document/matching";
 import {
@@ -43,12 +44,13 @@ import {
   validated,
 } from "./command";
 import { withCoversRaised } from "./covers";
+import { readyFor, withDefinitionsOf, withNamesOf } from "./definitions";
 import { withInnerTimesShifted } from "./ties";
 import { sceneInView, selectedScene } from "./presets";
 import { covers, duplicate, withClip } from "./sequence";
 import { rowsOf } from "./stacking";
 
-/** The document at the time of the copy. */
+/** The document at the time of the copy, with its effective fields. */
 export interface Copied {
   text: string;
   selection: string[];
@@ -64,9 +66,9 @@ function companionsOf(source: Composition, path: string): string[] {
 }
 
 /** An element with its companions, with IDs that `target` lacks, and without times that depend on other elements. */
-function extracted(source: Composition, path: string, target: Composition): Element[] {
+function extracted(source: Composition, path: string, target: Composition): Composition {
   const roots = [path, ...companionsOf(source, path)];
-  const fragment = { elements: roots.flatMap((root) => elementsOf(source).get(root) ?? []) };
+  const fragment = { define: source.define, elements: roots.flatMap((root) => elementsOf(source).get(root) ?? []) };
   const ids = idsOf(fragment);
   const names = new Map<string, string>();
   for (const id of ids) names.set(id, unusedName(id, "-", new Set([...idsOf(target), ...names.values()])));
@@ -84,7 +86,7 @@ function extracted(source: Composition, path: string, target: Composition): Elem
     else if (field[0] === "time") text = without(text, location.slice(0, -1));
     else if (field[0] === "duration") text = withValue(text, location.slice(0, -1), "end");
   }
-  return parse(text).elements ?? [];
+  return parse(text);
 }
 
 /** It keeps its time within its scene if that fits, and still lasts to the end if it did. */
@@ -105,7 +107,10 @@ function transplanted(context: Context, copied: Copied, path: string, scene: str
   const original = elementsOf(parse(copied.text)).get(path) ?? { type: "" };
   const source = parse(withInnerTimesShifted(copied.text, path, original, -Number(original.time ?? 0)));
   const target = parse(context.text);
-  const [element = { type: "" }, ...companions] = extracted(source, path, target);
+  // In its own design, a use follows the present definition.
+  const define = { ...(source.define as Values), ...(copied.hasOriginals && (target.define as Values)) };
+  const fragment = extracted({ ...source, define }, path, target);
+  const [element = { type: "" }, ...companions] = fragment.elements ?? [];
   let edit: Edit;
   if (clipUnder(source, path)) {
     edit = withCover({ ...context, selected: "" }, element);
@@ -119,7 +124,7 @@ function transplanted(context: Context, copied: Copied, path: string, scene: str
     edit = covers(source, element)
       ? inserted(context.text, childPath(scene, childrenOf(target, scene).size), inline(fields))
       : withOnTop(context.text, scene, fields);
-    for (const name of element.type === "text" ? INHERITED : []) {
+    for (const name of element.type === "text" || isContainer(element) ? INHERITED : []) {
       const value = inheritedValue(source, path, name);
       if (element[name] === undefined && value !== inheritedValue(target, edit.selected, name))
         edit.text = withFields(edit.text, steps(edit.selected), { [name]: value });
@@ -128,12 +133,14 @@ function transplanted(context: Context, copied: Copied, path: string, scene: str
   const placed = elementsOf(parse(edit.text)).get(edit.selected) ?? element;
   edit.text = withInnerTimesShifted(edit.text, edit.selected, placed, Number(placed.time ?? 0));
   const parent = parentOf(edit.selected);
-  for (const companion of companions)
-    edit.text = inserted(
-      edit.text,
-      childPath(parent, childrenOf(parse(edit.text), parent).size),
-      inline(companion),
-    ).text;
+  const roots = [edit.selected];
+  for (const companion of companions) {
+    const place = childPath(parent, childrenOf(parse(edit.text), parent).size);
+    edit.text = inserted(edit.text, place, inline(companion)).text;
+    roots.push(place);
+  }
+  for (const root of roots.map(steps))
+    edit.text = withNamesOf(source, withDefinitionsOf(fragment, edit.text, root), root);
   return edit;
 }
 
@@ -163,13 +170,16 @@ export function paste(copied: Copied): Command {
       .filter((path) => paths.includes(path) && !clips.includes(path))
       .reverse();
     const companions = paths.flatMap((path) => companionsOf(source, path));
-    let edit: Edit = { text: context.text, selected: "", selection: [] };
+    let edit: Edit = { text: readyFor(copied.text, paths.map(steps), context.text), selected: "", selection: [] };
     let page = scene;
     for (const path of [...others, ...clips].filter((path) => !companions.includes(path))) {
       const next = transplanted({ ...context, text: edit.text }, copied, path, page);
       if (clips.includes(path)) page = next.selected;
       edit = { ...next, selection: [...(edit.selection ?? []), next.selected] };
     }
+    const known = parse(context.text).variables ?? {};
+    const added = Object.keys(parse(edit.text).variables ?? {}).filter((name) => !Object.hasOwn(known, name));
+    if (added.length) edit.note = `Variables now has ${listOf(added)}.`;
     return validated(context, withCoversRaised(context, edit));
   };
 }

@@ -11,11 +11,13 @@ import {
   labelOf,
   parentOf,
   parse,
+  pathOf,
   steps,
 } from "../document/composition";
 import { nodeAt, withFields, withValue, without } from "../document/json";
 import { type Reference, captionsOf, coversOf, idsOf, masksOf, referencesOf, targetsOf } from "../document/references";
 import type { Edit } from "./command";
+import { abandonedBy, withoutAbandoned } from "./definitions";
 
 /** The references that an element can do without, and the fields that need them. */
 const OPTIONAL: Record<string, string[]> = {
@@ -80,11 +82,16 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
     (one, other) => indexOf(other) - indexOf(one),
   );
   const withoutRoots = (text: string): string => roots.reduce((text, root) => without(text, steps(root)), text);
-  const quoted = (path: string): string => (path ? `“${labelOf(elements.get(path))}”` : "the composition");
+  function quoted(path: string): string {
+    if (path.startsWith("define")) return `the component “${steps(path)[1]}”`;
+    return path ? `“${labelOf(elements.get(path))}”` : "the composition";
+  }
   function dangling(text: string): Reference | undefined {
-    const remaining = idsOf(parse(withoutRoots(text)));
+    const rest = parse(withoutRoots(text));
+    const remaining = idsOf(rest);
+    const gone = [...roots, ...abandonedBy(composition, rest).map((name) => `define${pathOf([name])}`)];
     return referencesOf(parse(text))
-      .filter(({ owner }) => !roots.some((root) => isWithin(owner, root)))
+      .filter(({ owner }) => !gone.some((root) => isWithin(owner, root)))
       .find(({ value }) => targetsOf(value, ids).some((id) => !remaining.has(id)));
   }
 
@@ -115,7 +122,7 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
     notes.add(seconds === undefined ? `Removed it from the ${subject}.` : `The ${subject} is now ${seconds} s.`);
     text = resolved;
   }
-  text = withoutRoots(text);
+  text = withoutAbandoned(composition, withoutRoots(text));
   const siblings = [...childrenOf(parse(text), parentOf(path)).keys()];
   const index = indexOf(path) - roots.filter((root) => indexOf(root) < indexOf(path)).length;
   return { text, selected: siblings[index] ?? siblings.at(-1) ?? parentOf(path), note: [...notes].join(" ") };

@@ -114,7 +114,8 @@ function raised(composition: Composition, path: string): Values {
     !coversOf(composition, path).length &&
     isDraggable(element, "y") &&
     element.type !== "scene" &&
-    !fillsCanvas(composition, element);
+    // A component's box may fill the canvas, and draw only in a part of it.
+    (!fillsCanvas(composition, element) || Boolean(element.use && element.y_anchor));
   return { z_index: levelOf(element) + 1, ...(moves && { y: `${rounded(y.amount + (y.amount > 50 ? -5 : 5))}%` }) };
 }
 

@@ -51,6 +51,10 @@ export function isObject(value: unknown): value is Values {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
+export function isTemplate({ variables, define }: Composition): boolean {
+  return Boolean(variables ?? define);
+}
+
 export function isContainer(element?: Element): boolean {
   return element?.type === "scene" || element?.type === "box";
 }

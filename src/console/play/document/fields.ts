@@ -1,5 +1,14 @@
 /** Fields as the property panel shows them, derived from the server's JSON Schema. */
-import { type Composition, type Element, type Values, asText, elementsOf, isObject, parentOf } from "./composition";
+import {
+  type Composition,
+  type Element,
+  type Values,
+  type Variable,
+  asText,
+  elementsOf,
+  isObject,
+  parentOf,
+} from "./composition";
 import { type Schema, variantsOf } from "./schema";
 
 const COMMON_IN_GROUP = ["type", "duration", "reversed", "quality"];
@@ -38,6 +47,8 @@ export interface Field {
   /** What applies while it is not set. */
   fallback: unknown;
   isInherited: boolean;
+  /** Whether it is an entry of a use's `values`. */
+  isParameter?: boolean;
 }
 
 const isNumeric = ({ type }: Schema): boolean => type === "number" || type === "integer";
@@ -75,6 +86,20 @@ export function fieldOf(root: Schema, name: string, property: Schema, parent?: S
     fallback: property.default,
     isInherited: false,
   };
+}
+
+/** A parameter of a definition. */
+export function parameterField(name: string, { type, options, description, default: fallback }: Variable): Field {
+  const schemas: Record<string, Schema> = {
+    number: { type: "number" },
+    duration: { type: "number" },
+    boolean: { type: "boolean" },
+    color: { type: "string", format: "color" },
+    url: { type: "string", format: "uri" },
+    enum: { enum: Array.isArray(options) ? options : [] },
+  };
+  const field = fieldOf({}, name, { ...(schemas[type] ?? { type: "string" }), default: fallback ?? undefined });
+  return { ...field, description, isRequired: fallback === undefined, isParameter: true };
 }
 
 function declaredFields(root: Schema, schema?: Schema): Field[] {

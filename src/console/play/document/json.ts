@@ -79,6 +79,18 @@ export function withValue(text: string, path: JSONPath, value: unknown): string 
   return apply(text, change(text, path, value));
 }
 
+/** Sets a value to JSON text. */
+export function withSource(original: string, path: JSONPath, source: string): string {
+  const text = withValue(original, path, null);
+  const node = nodeAt(text, path);
+  return node ? apply(text, { from: node.offset, to: endOf(node), insert: source }) : text;
+}
+
+export function withKeyRenamed(text: string, path: JSONPath, to: string): string {
+  const key = nodeAt(text, path)?.parent?.children?.[0];
+  return key && key.value !== to ? apply(text, { from: key.offset, to: endOf(key), insert: JSON.stringify(to) }) : text;
+}
+
 /** Removes a field or item, if it exists. */
 export function without(text: string, path: JSONPath): string {
   const value = nodeAt(text, path);

@@ -7,7 +7,11 @@ import {
   type Basis,
   type Quad,
   type Vector,
+  boundsOf,
+  cornersOf,
   linesOf,
+  mapping,
+  pointsOf,
   perAxis,
   quadOf,
   scaled,
@@ -51,6 +55,8 @@ export interface Placement {
   /** Whether a drag may move it horizontally, and vertically. */
   isFree: [boolean, boolean];
   fillsCanvas: boolean;
+  /** A use of a transparent box that fills its container. `quad`, `outline` and `anchor` are then those of its content. */
+  isFrame?: boolean;
   /** The fields of `element` that have their keyframes' value at the playhead. */
   animated: string[];
 }
@@ -140,7 +146,21 @@ function place(served: Box, written: Element, composition: Composition, layout: 
     const lines = linesOf(outline, axis);
     return Math.min(...lines) <= TOLERANCE && Math.max(...lines) >= layout[SIZE[axis]] - TOLERANCE;
   });
-  return { box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas, animated };
+  return framed({ box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas, animated });
+}
+
+function framed(placement: Placement): Placement {
+  const { box, element, quad, stated } = placement;
+  const isFrame = element.type === "box" && !element.background_color && stated.every((side) => side === "100%");
+  if (!isFrame || !box.parts || box.in_flow) return placement;
+  const unit = boundsOf([
+    [0, 0],
+    [1, 1],
+  ]);
+  const bounds = boundsOf(box.parts.flatMap(pointsOf).map(mapping(quad, unit)));
+  const content = quadOf(cornersOf(bounds).flatMap(mapping(unit, quad)));
+  const anchor = mapping(bounds, unit)(placement.anchor);
+  return { ...placement, quad: content, outline: content, anchor, fillsCanvas: false, isFrame };
 }
 
 /** From bottom to top. */

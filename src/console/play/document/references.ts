@@ -10,8 +10,11 @@ import {
   elementsOf,
   isObject,
   parentOf,
+  pathOf,
   steps,
+  valueAt,
 } from "./composition";
+import { definitionsOf, variantsIn } from "./layers";
 
 /** The fields of a composition or element that hold an ID. `*` is any index. */
 export const REFERRING_FIELDS = [
@@ -34,12 +37,14 @@ export const REFERRING_FIELDS = [
 
 /** What a repeat appends to an ID, as in `bar.2` or `say.{{ loop.index }}`. */
 const COPY_NUMBER = /\.(\d+|\{\{[^{}]*\}\})$/;
+/** An element within a use, as in `first/bar`. */
+const PART = /\/[^/{}]+$/;
 const STRING_LITERAL = /(['"])(.*?)\1/g;
 
 export interface Reference {
-  /** The path of the referring element, or "" for the composition. */
+  /** The path of the referring element, also in a definition, or "" for the composition. */
   owner: string;
-  /** Relative to the owner. */
+  /** Relative to the owner, or to its variant. */
   field: JSONPath;
   /** Relative to the composition. */
   location: JSONPath;
@@ -55,15 +60,39 @@ function stringsAt(value: unknown, pattern: string[], field: JSONPath): Pick<Ref
   return Array.isArray(value) ? value.flatMap((item, index) => stringsAt(item, rest, [...field, index])) : [];
 }
 
-export function referencesOf(composition: Composition): Reference[] {
-  return [["", composition] as const, ...elementsOf(composition)].flatMap(([owner, object]) =>
-    REFERRING_FIELDS.flatMap((pattern) => stringsAt(object, pattern.split("."), [])).map((found) => ({
+function referencesIn(owner: string, item: Values): Reference[] {
+  const variants = variantsIn(item).map((variant, index) => ({ layer: variant, within: ["variants", index] }));
+  return [{ layer: item, within: [] }, ...variants].flatMap(({ layer, within }) =>
+    REFERRING_FIELDS.flatMap((pattern) => stringsAt(layer, pattern.split("."), [])).map((found) => ({
       ...found,
       owner,
-      location: [...steps(owner), ...found.field],
-      hasPhrase: stringsAt(object, [String(found.field[0]), "phrase"], []).length > 0,
+      location: [...steps(owner), ...within, ...found.field],
+      hasPhrase: stringsAt(layer, [String(found.field[0]), "phrase"], []).length > 0,
     })),
   );
+}
+
+/** A definition's references to its own IDs are left out, also where a use shows them among its effective fields. */
+export function referencesOf(composition: Composition): Reference[] {
+  const definitions = Object.entries(isObject(composition.define) ? composition.define : {});
+  function outward(owner: string, item: Values): Reference[] {
+    const used = [...definitionsOf(composition, item).values()];
+    const isInner = ({ field, value }: Reference): boolean =>
+      used.some((definition) => valueAt(definition, field) === value && targetsOf(value, idsOf(definition)).length);
+    return referencesIn(owner, item).filter((reference) => !isInner(reference));
+  }
+  function ofDefinition([name, definition]: [string, unknown]): Reference[] {
+    if (!isObject(definition)) return [];
+    const root = `define${pathOf([name])}`;
+    const ids = idsOf(definition);
+    return [[root, definition] as const, ...elementsOf(definition, `${root}.`)]
+      .flatMap(([owner, item]) => referencesIn(owner, item))
+      .filter(({ value }) => !targetsOf(value, ids).length);
+  }
+  return [
+    ...[["", composition] as const, ...elementsOf(composition)].flatMap(([owner, item]) => outward(owner, item)),
+    ...definitions.flatMap(ofDefinition),
+  ];
 }
 
 export function groupsOf({ groups }: Composition): Values[] {
@@ -75,10 +104,11 @@ export function idsOf(composition: Composition): Set<string> {
   return new Set(named.map(({ id }) => asText(id)).filter(Boolean));
 }
 
-/** Replaces each of `ids` that a reference names: directly, by one of its copies, or as a choice of an expression. */
+/** Replaces each of `ids` that a reference names: directly, by one of its copies or parts, or as a choice of an expression. */
 export function mapIds(reference: string, ids: Set<string>, replace: (id: string) => string): string {
   let id = reference;
-  while (!ids.has(id) && COPY_NUMBER.test(id)) id = id.replace(COPY_NUMBER, "");
+  while (!ids.has(id) && (COPY_NUMBER.test(id) || PART.test(id)))
+    id = id.replace(COPY_NUMBER.test(id) ? COPY_NUMBER : PART, "");
   if (ids.has(id)) return replace(id) + reference.slice(id.length);
   if (!reference.includes("{{")) return reference;
   return reference.replace(STRING_LITERAL, (literal, quote: string, content: string, offset: number) =>

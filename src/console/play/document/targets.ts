@@ -117,7 +117,7 @@ function writable(composition: Composition, owner: Owner, { name, from, to }: Fi
   const value = locals.length || isSettled ? (changedLiteral(from, to) ?? to) : to;
   if (!locals.some((formula) => JSON.stringify(value ?? null).includes(formula))) return value;
   throw new Error(
-    `Not applied: ${wordsOf(name)} is computed in the component “${asText(item.use)}”. Change it there, under JSON.`,
+    `Not applied: ${wordsOf(name)} is computed in the component “${asText(item.use)}”. Change it under “Edit all uses”.`,
   );
 }
 

@@ -1,11 +1,14 @@
 /** Which values apply to the preview, to a batch and to one of its rows. */
-import { type Composition, type Values, type Variable, elementsOf, variableIn } from "./composition";
+import { type Composition, type Values, type Variable, asText, variableIn } from "./composition";
+import { writtenItemsOf } from "./items";
 import { effective } from "./layers";
 
 /** The example's captions say what the example's audio says, so other audio empties them. */
 export function withoutStaleCaptions(template: Composition | undefined, entered: Values): Values {
-  const elements = [...elementsOf(template && effective(template)).values()];
-  const speaks = elements.filter(({ type, loop, muted }) => ["video", "audio"].includes(type) && !loop && !muted);
+  const elements = template ? [...writtenItemsOf(effective(template)).values()] : [];
+  const speaks = elements.filter(
+    ({ type, loop, muted }) => ["video", "audio"].includes(asText(type)) && !loop && !muted,
+  );
   if (!speaks.some(({ source_url }) => entered[variableIn(source_url)])) return entered;
   const captions = elements.map(({ captions_url }) => variableIn(captions_url));
   const optional = captions.filter((name) => template?.variables?.[name]?.default === null);

@@ -49,7 +49,7 @@ function Declaration({ name, variable }: { name: string; variable: Variable }): 
   });
   function submit(event: Event): void {
     event.preventDefault();
-    action.run(() => runOrThrow(update, { reveals: true }));
+    action.run(() => runOrThrow(update, { reveals: true, isWholeText: true }));
   }
   return (
     <Dialog title="Variable" onClose={ui.closeDialog}>

@@ -5,6 +5,7 @@ import type { Upload } from "../../shared/api";
 import { Dialog, Empty } from "../../shared/components";
 import { usePoll } from "../../shared/hooks";
 import { asText } from "../document/composition";
+import { writtenItemsOf } from "../document/items";
 import { matches } from "../document/labels";
 import { described } from "../document/media";
 import { fetchImage, useImage } from "../state/images";
@@ -65,8 +66,8 @@ function useFontFiles(): Map<string, string> {
   const uploads = usePoll<{ data: Upload[] }>("v1/uploads?limit=100", () => true).data?.data ?? [];
   const [used, setUsed] = useState<[string, string][]>([]);
   useEffect(() => {
-    const urls = [store.composition.value, ...store.elements.value.values()]
-      .map((one) => asText(one?.font_url))
+    const urls = [...writtenItemsOf(store.written.value ?? {}).values()]
+      .map((one) => asText(one.font_url))
       .filter((url) => /^https?:[^{]+$/.test(url));
     void Promise.all(urls.map(async (url): Promise<[string, string]> => [url, (await sourceOf(url)).name])).then(
       setUsed,

@@ -5,7 +5,7 @@ import { useId, useState } from "preact/hooks";
 import { changeValues } from "../commands/command";
 import { usersOfFont, withFontFor } from "../commands/fonts";
 import { entering } from "../document/bindings";
-import { type Values, type Variable, asText, containerAt, pathOf, valueAt } from "../document/composition";
+import { type Values, type Variable, asText, pathOf, steps, valueAt } from "../document/composition";
 import { isExpression } from "../document/fields";
 import { wordsOf } from "../document/labels";
 import { addFiles } from "../shell/drops";
@@ -98,7 +98,9 @@ interface FontVariableProps {
 function FontVariable({ id, fonts, family, location }: FontVariableProps): JSX.Element {
   const template = store.template.value ?? {};
   const variable = location.length === 1 ? String(location[0]) : undefined;
-  const urls = variable ? usersOfFont(template, variable).map((path) => containerAt(template, path)?.font_url) : [];
+  const urls = variable
+    ? usersOfFont(template, variable).map((path) => valueAt(template, [...steps(path), "font_url"]))
+    : [];
   // A placeholder is the template's own variable for a font file.
   const file = urls.every((url) => url === urls[0]) && !isExpression(template, urls[0]) ? asText(urls[0]) : "";
   const { name } = useSource(file);

@@ -26,6 +26,7 @@ import {
   valueAt,
 } from "../document/composition";
 import type { Vector } from "../document/geometry";
+import { parameterAt } from "../document/items";
 import { listOf, wordsOf } from "../document/labels";
 import { successorsOf } from "../document/matching";
 import { described } from "../document/media";
@@ -149,7 +150,9 @@ function localPaths(text: string): string[] {
       const variable = root === "values" || root === "variables" ? composition?.variables?.[name] : undefined;
       const isValue =
         rest[0] !== "description" && [variable?.type, valueAt(variable, ["fields", field, "type"])].includes("url");
-      if ((isValue || String(field).endsWith("_url")) && LOCAL_PATH.test(asText(value))) paths.add(asText(value));
+      const isArgument = composition && valueAt(parameterAt(composition, location()), ["type"]) === "url";
+      if ((isValue || isArgument || String(field).endsWith("_url")) && LOCAL_PATH.test(asText(value)))
+        paths.add(asText(value));
     },
   });
   return [...paths];

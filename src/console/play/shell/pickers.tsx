@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { Dialog, Empty } from "../../shared/components";
 import { type MotionRoles, ROLES, type Role } from "../commands/catalogue";
 import type { Command } from "../commands/command";
+import { morphed } from "../commands/morph";
 import { type Composition, asText, elementsOf, labelOf, parentOf } from "../document/composition";
 import { type Cut, withTransition } from "../document/cuts";
 import { without } from "../document/json";
@@ -118,6 +119,7 @@ export function MotionPicker({ names, roles, onPick, onClose }: MotionPickerProp
 
 interface TransitionPickerProps {
   names: string[];
+  roles: MotionRoles;
   composition: Composition;
   cuts: Cut[];
   cut: Cut;
@@ -127,6 +129,7 @@ interface TransitionPickerProps {
 
 export function TransitionPicker({
   names,
+  roles,
   composition,
   cuts,
   cut,
@@ -143,11 +146,18 @@ export function TransitionPicker({
       type,
       duration: Number(seconds) > 0 ? Number(seconds) : (transition?.duration ?? TRANSITION_SECONDS),
     };
-    onPick(({ text, selected }) => ({
-      text: (isForAll ? siblings : [cut]).reduce((text, one) => withTransition(text, one, fields), text),
-      selected,
-      time: (from.end + to.start) / 2,
-    }));
+    const chosen = isForAll ? siblings : [cut];
+    onPick(({ text, selected }) => {
+      const edit = { text: chosen.reduce((text, one) => withTransition(text, one, fields), text), selected };
+      if (type !== "morph") return { ...edit, time: (from.end + to.start) / 2 };
+      // After the morph, a drag takes the elements of the second scene, where they rest.
+      const time = Math.min(to.start + Number(fields.duration) || to.start, (to.start + to.end) / 2);
+      return morphed(
+        { ...edit, time },
+        chosen.map(({ from, to }) => [from.path, to.path]),
+        roles,
+      );
+    });
   }
   return (
     <Picker title="Transition" choices={catalogue("transitions", names)} onPick={apply} onClose={onClose}>

@@ -9,6 +9,7 @@ import { type Copied, paste } from "../commands/paste";
 import { duplicate, remove } from "../commands/sequence";
 import { stackOf, stepped } from "../commands/stacking";
 import { EMPHASES, withStyle } from "../commands/word-styles";
+import { flattened } from "../document/flat";
 import { type Vector, times } from "../document/geometry";
 import { saveOrAsk } from "../projects/dialogs";
 import { run, select, travel } from "../state/dispatch";
@@ -35,7 +36,7 @@ export function isShortcut(event: Event): boolean {
 function copy({ hasOriginals = true } = {}): void {
   copied = {
     serial: store.serial.value,
-    text: store.text.value,
+    text: flattened(store.text.value, store.kept.value),
     selection: store.selection.value,
     layout: layout.value,
     hasOriginals,

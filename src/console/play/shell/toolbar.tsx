@@ -99,7 +99,14 @@ export function showTransitions(capabilities: Capabilities, clicked?: Cut): void
     ui.report("An upload has changed the clips meanwhile. Choose the transition again.");
   }
   const names = capabilities.transitions.supported;
-  setDialog(<TransitionPicker {...{ names, composition, cuts, cut }} onPick={pick} onClose={close} />);
+  setDialog(
+    <TransitionPicker
+      {...{ names, composition, cuts, cut }}
+      roles={capabilities.motion_roles}
+      onPick={pick}
+      onClose={close}
+    />,
+  );
 }
 
 /** A node may have got a voice since the page was loaded. */

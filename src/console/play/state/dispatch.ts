@@ -193,7 +193,7 @@ function reveal(path: string): void {
 interface Options {
   /** Skips the repairs that follow a command, as typed input needs. */
   isVerbatim?: boolean;
-  /** The command gives the whole text, which is stored as it is. */
+  /** The command gets and gives the text as it is written, which is stored as it is. */
   isWholeText?: boolean;
   /** A step of the same group directly before this one is replaced. */
   group?: string;

@@ -184,7 +184,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
     const { path } = span;
     return (
       <div style={{ "--level": scenesAbove(path).length }}>
-        {isContainer(element) ? (
+        {isContainer(element) && element.elements ? (
           <button
             class="fold"
             aria-label={`Elements of ${labelOf(element)}`}
