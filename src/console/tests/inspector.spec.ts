@@ -149,7 +149,7 @@ test("blurs and targets are set in the panel, and a target follows a copy", asyn
   await field(page, "Find a field").fill("focus");
   await field(page, "Focus").focus();
   await button(page, "Advanced Focus").click();
-  await group("Focus").getByLabel("Of", { exact: true }).fill("dot");
+  await group("Focus").getByLabel("Of", { exact: true }).selectOption("dot");
   await button(page, "Duplicate").click();
   const copy = { focus: { of: "dot-2" }, elements: [{}, { x: { of: "goal-2" } }] };
   await expectDraft(page).toMatchObject({ elements: [{ focus: { of: "dot" } }, copy] });

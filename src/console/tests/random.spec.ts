@@ -80,6 +80,14 @@ function actionsOf(page, random, browserCopy) {
       await showTab(page, "Properties");
       await click(await any(".shapes button, .reach button"));
     },
+    async component() {
+      await showTab(page, "Properties");
+      const parameters = page.getByLabel("Add a parameter");
+      if (!(await parameters.count())) await click(await any("[aria-label='Make component']"));
+      else if (random() < 0.3) await click(await any(".component [title^='Makes plain']"));
+      else if (await parameters.isEnabled()) await parameters.selectOption({ index: 1 });
+      await (await any("dialog .primary"))?.click();
+    },
     style: async () => click(await any(".styles button")),
     async variable() {
       await showTab(page, "Properties");

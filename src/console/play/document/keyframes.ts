@@ -1,4 +1,4 @@
-/** The keyframes that the playground edits in place: those of plain numbers and lengths. */
+/** The keyframes that the playground edits in place: those of plain numbers, lengths and aims. */
 import { type Element, type Values, isObject } from "./composition";
 import { DIRECTIVES, amountOf } from "./fields";
 import { type Layout, copyAt } from "./layout";
@@ -27,8 +27,13 @@ export function isAt({ seconds }: Keyframe, { elapsed, frame }: Moment): boolean
   return Math.abs(seconds - elapsed) <= frame / 2;
 }
 
+function isAim(value: unknown): boolean {
+  return isObject(value) && "of" in value;
+}
+
 function isPlain(item: unknown): item is Values {
-  return isObject(item) && !DIRECTIVES.some((name) => name in item) && !!quantity(item.time) && !!quantity(item.value);
+  if (!isObject(item) || DIRECTIVES.some((name) => name in item) || !quantity(item.time)) return false;
+  return isAim(item.value) || !!quantity(item.value);
 }
 
 /** By field. */
@@ -47,12 +52,14 @@ export function tracksOf(element: Values | undefined, length: number): Map<strin
   return tracks;
 }
 
-/** Between keyframes with an easing or with different units, it is only an approximation. */
+/** Between keyframes with an easing or with different units, it is only an approximation. Next to an aim, it is that aim. */
 export function sample(track: Keyframe[], moment: Moment): { value: unknown; isExact: boolean } {
   const previous = track.findLast((keyframe) => keyframe.seconds < moment.elapsed || isAt(keyframe, moment));
   const next = track.find(({ seconds }) => seconds > moment.elapsed);
   if (!previous || !next || isAt(previous, moment) || previous.value === next.value || next.easing === "hold")
     return { value: (previous ?? next)?.value, isExact: true };
+  const aim = [next, previous].find(({ value }) => isAim(value));
+  if (aim) return { value: aim.value, isExact: false };
   const from = amountOf(previous.value);
   const to = amountOf(next.value);
   if (!from || from.unit !== to?.unit) return { value: previous.value, isExact: false };

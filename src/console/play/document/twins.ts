@@ -12,18 +12,18 @@ export function captionStyleOf(element?: Element): string | undefined {
   return JSON.stringify(Object.entries(element).filter(([name]) => !OWN.includes(name)));
 }
 
-/** Repeats a change of the element at `path` in the others of `selection`, and in the captions that looked like it. */
+/** Repeats a change of the element at `path` in the captions that looked like it. Those of `selection` have had their own. */
 export function withTwinsRestyled(before: string, after: string, path: string, selection: string[] = []): string {
   const elements = elementsOf(compositionOf(before));
   const previous = elements.get(path);
   const style = captionStyleOf(previous);
-  if (!style && selection.length < 2) return after;
+  if (!style) return after;
   const current = elementsOf(compositionOf(after)).get(path);
   const changes = Object.keys({ ...previous, ...current })
     .filter((name) => !OWN.includes(name) && JSON.stringify(previous?.[name]) !== JSON.stringify(current?.[name]))
     .map((name) => [name, current?.[name]] as const);
   const isTwin = (other: string, element: Element): boolean =>
-    selection.includes(other) || (!!style && parentOf(other) === parentOf(path) && captionStyleOf(element) === style);
+    !selection.includes(other) && parentOf(other) === parentOf(path) && captionStyleOf(element) === style;
   return [...elements]
     .filter(([other, element]) => other !== path && isTwin(other, element))
     .reduce((text, [twin]) => withFields(text, steps(twin), Object.fromEntries(changes)), after);

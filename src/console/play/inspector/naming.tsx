@@ -30,14 +30,15 @@ function withFit(context: Context, text: string, path: string): string {
   return withFields(text, steps(path), placement ? fitFields(placement) : { text_fit: "shrink" });
 }
 
-/** `path` is that of the object that has the field. */
-function bind(path: string, name: string, declaration: Declaration): Command {
+/** `paths` are those of the objects that have the field, in each selected element. */
+function bind([path = "", ...others]: string[], name: string, declaration: Declaration): Command {
   return (context) => {
     const { selected, selection } = context;
     const composition = parse(context.text);
-    const text = suitableNames(composition, declaration).includes(name)
+    const first = suitableNames(composition, declaration).includes(name)
       ? withPlaceholder(context.text, path, name, declaration)
       : declared(context.text, path, name, declaration).text;
+    const text = others.reduce((text, other) => withPlaceholder(text, other, name, declaration), first);
     if (declaration.field !== "text" || path !== pathOf(steps(selected)))
       return { text: withTwinsRestyled(context.text, text, selected, selection), selected };
     const fitted = withFit(context, text, selected);
@@ -61,11 +62,11 @@ export function declareTyped(path: string, field: JSONPath): void {
 }
 
 export function Naming({
-  path,
+  paths,
   declaration,
   onEnd,
 }: {
-  path: string;
+  paths: string[];
   declaration: Declaration;
   onEnd: () => void;
 }): JSX.Element {
@@ -84,7 +85,7 @@ export function Naming({
     ui.showPane("Properties");
     // A text is measured where it shows.
     if (store.selection.value.length === 1) focus(store.selected.value);
-    action.run(() => runOrThrow(bind(path, name, declaration), { reveals: true }));
+    action.run(() => runOrThrow(bind(paths, name, declaration), { reveals: true }));
   }
   function submit(event: Event): void {
     event.preventDefault();

@@ -4,6 +4,7 @@ import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks"
 import { editWords, renameElement } from "../canvas/words";
 import { peersOf, restacked, rowsOf } from "../commands/stacking";
 import { type Composition, type Element, asText, isWithin, labelOf, parentOf } from "../document/composition";
+import { wordsOf } from "../document/labels";
 import { dropTarget } from "../shell/drops";
 import { focus, isAdding, run, select, toggle } from "../state/dispatch";
 import * as store from "../state/store";
@@ -12,6 +13,8 @@ import { Icon, iconOf } from "../widgets/icons";
 
 function tagsOf(element: Element): string {
   const tags = ["repeat", "if", "unless"].filter((field) => element[field]);
+  const use = asText(element.use);
+  if (use) tags.unshift(wordsOf(use) === wordsOf(labelOf(element)) ? "component" : use);
   if (element.visible === false) tags.push("hidden");
   return tags.join(" · ");
 }

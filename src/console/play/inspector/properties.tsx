@@ -11,7 +11,7 @@ import { type Element, asText, containerAt, labelOf, parentOf, steps } from "../
 import { canvasFieldsOf, fieldsOf, isExpression } from "../document/fields";
 import { secondsOf } from "../document/footage";
 import { withFields } from "../document/json";
-import { applying, layersOf } from "../document/layers";
+import { applying, definitionsOf, layersOf } from "../document/layers";
 import { isGroup } from "../document/placement";
 import { run } from "../state/dispatch";
 import { checked, layout } from "../state/preview";
@@ -19,6 +19,7 @@ import * as store from "../state/store";
 import { Icon, IconButton, iconOf } from "../widgets/icons";
 import { Segments } from "../widgets/panes";
 import { BehindPeople } from "./behind-people";
+import { ComponentSection, askForComponent } from "./component";
 import { Fields } from "./nested";
 import { type Panel, change, errorsAt } from "./property";
 import { ReachChoice } from "./reach";
@@ -52,7 +53,7 @@ function Styles({ panel, element }: { panel: Panel; element?: Element }): JSX.El
       {Object.entries(STYLES[kindOf(element)] ?? {}).map(([name, fields]) => (
         <button
           data-style={name}
-          onClick={() => change(panel, (text) => withFields(text, steps(panel.selected), fields))}
+          onClick={() => change(panel, (text, { location }) => withFields(text, location, fields))}
         >
           <span>{name}</span>
         </button>
@@ -85,6 +86,9 @@ function Arrangement({ element, count }: { element: Element; count: number }): J
           Ungroup
         </button>
       )}
+      {(count > 1 || !element.use || element.elements) && (
+        <IconButton icon="component" label="Make component" caption="Component" onClick={askForComponent} />
+      )}
     </div>
   );
 }
@@ -104,7 +108,7 @@ function locationOf(source: string, path: string): JSONPath {
   return location;
 }
 
-export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Element {
+export function Properties(shared: Omit<Panel, "errors" | "selected" | "holders">): JSX.Element {
   const { schema, composition } = shared;
   const [search, setSearch] = useState("");
   const [showsMore, setShowsMore] = useState(false);
@@ -115,7 +119,12 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
   const errors = (checked.value?.diagnostics ?? [])
     .filter(({ severity, source }) => severity === "error" && !source?.startsWith("values"))
     .map(({ source = "", message }) => ({ location: locationOf(source, selected), message }));
-  const panel = { ...shared, selected, errors };
+  const holders = [selected, ...selection.slice(0, -1)].map((path) => {
+    const own = elements.get(path);
+    const value = own ? { ...own, ...secondsOf(own, spanOf(layout.value, path)) } : composition;
+    return { path, location: steps(path), value };
+  });
+  const panel = { ...shared, selected, holders, errors };
   const all = (element ? fieldsOf(schema, composition, selected, element) : canvasFieldsOf(schema)).map((field) => ({
     ...field,
     label: LABELS[field.name],
@@ -126,9 +135,12 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
   const query = isOneOfSeveral ? "" : search.trim();
   const sections = isOneKind && !query ? sectionsOf(element, { isInFlow, isOneOfSeveral }) : [];
   const others = all.filter(({ name }) => !sections.some(([, names]) => names.includes(name)));
-  const values = element ? { ...element, ...secondsOf(element, spanOf(layout.value, selected)) } : composition;
-  const owner = { panel, location: steps(selected), values };
-  const isMoreOpen = showsMore || others.some(({ name }) => errorsAt(panel, [...owner.location, name]).length);
+  const isMoreOpen = showsMore || others.some(({ name }) => errorsAt(panel, [...steps(selected), name]).length);
+  const component = element && !query && <ComponentSection panel={panel} />;
+  // A definition without parameters and elements is only a style.
+  const leadsWithComponent = [...definitionsOf(composition, element).values()].some(
+    (one) => one.variables ?? one.elements,
+  );
   const extras: Record<string, JSX.Element | false> = {
     Size: <Ratios panel={panel} />,
     Style: <Styles panel={panel} element={element} />,
@@ -151,6 +163,7 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
       </div>
       {element && <ReachChoice />}
       {element && element.type !== "audio" && <Arrangement element={element} count={selection.length} />}
+      {leadsWithComponent && component}
       {sections
         .filter(([title, names]) => names.length || extras[title])
         .map(([title, names]) => (
@@ -158,13 +171,14 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
             <h3>{title}</h3>
             {extras[title]}
             <Fields
-              {...owner}
+              panel={panel}
               fields={names
                 .flatMap((name) => all.filter((field) => field.name === name))
                 .map((field) => ({ ...field, isCommon: true }))}
             />
           </section>
         ))}
+      {!leadsWithComponent && component}
       {!isOneOfSeveral && (
         <section onFocusIn={({ target }) => (target as HTMLElement).closest(".fields") && !query && setShowsMore(true)}>
           {!query && (
@@ -174,7 +188,7 @@ export function Properties(shared: Omit<Panel, "errors" | "selected">): JSX.Elem
               </button>
             </h3>
           )}
-          {(isMoreOpen || query) && <Fields {...owner} fields={others} query={query} />}
+          {(isMoreOpen || query) && <Fields panel={panel} fields={others} query={query} />}
         </section>
       )}
       {all.length === 0 && <Empty>The element's type is unknown.</Empty>}

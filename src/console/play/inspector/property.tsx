@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { Upload } from "../../shared/api";
 import { isComputed } from "../canvas/words";
+import { candidatesFor, withAim, withTarget } from "../commands/aim";
 import { withPose } from "../commands/animate";
 import { declarationOf } from "../commands/declare";
 import { squareFields } from "../commands/gestures";
@@ -14,13 +15,14 @@ import { withoutLostWords } from "../commands/word-styles";
 import { variablesIn } from "../document/bindings";
 import {
   type Composition,
+  type Values,
   asText,
   containerAt,
-  elementsOf,
-  labelOf,
+  isObject,
   parse,
   pathOf,
   steps,
+  valueAt,
 } from "../document/composition";
 import { DIRECTIVES, type Field, amountOf, isExpression, typedValue } from "../document/fields";
 import { withBranch } from "../document/formulas";
@@ -30,6 +32,7 @@ import { listOf, wordsOf } from "../document/labels";
 import { quantity } from "../document/lengths";
 import { successorsOf } from "../document/matching";
 import type { Schema } from "../document/schema";
+import type { Holder } from "../document/selection";
 import { withTwinsRestyled } from "../document/twins";
 import { addFiles, replacing, slotAt } from "../shell/drops";
 import { run } from "../state/dispatch";
@@ -44,8 +47,10 @@ import { showDeclaration } from "./declaration";
 import { FONT_FILES, FontInput } from "./fonts";
 import { Naming, declareTyped } from "./naming";
 import { OriginMark } from "./reach";
+import { ReferenceInput } from "./reference";
 import { ValueControl, enteredAt } from "./variables";
 
+export const MIXED = "Mixed";
 const WEIGHTS = ["Thin", "Extra light", "Light", "Regular", "Medium", "Semibold", "Bold", "Extra bold", "Black"];
 /** A longer value gets a row of its own. */
 const SHORT_VALUE = 16;
@@ -59,6 +64,8 @@ export interface Panel {
   composition: Composition;
   /** The element's path, or "" for the canvas. */
   selected: string;
+  /** The value that is being shown, in each selected element that has its owner. That of `selected` is the first. */
+  holders: Holder[];
   fonts: string[];
   errors: { location: JSONPath; message: string }[];
 }
@@ -69,6 +76,8 @@ export interface PropertyProps {
   label: string;
   field: Field;
   value: unknown;
+  /** Whether the selected elements have different values. It then has none. */
+  isMixed?: boolean;
   onFocus?: () => void;
 }
 
@@ -77,25 +86,22 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
   return errors.filter((error) => location.every((step, index) => error.location[index] === step));
 }
 
-/** Applies a change of the text to the whole selection, as one undo step or as part of `group`. */
-export function change({ selected }: Panel, edit: (text: string) => string, group?: string): void {
+/** Makes a change of the text for each holder, as one undo step or as part of `group`. */
+export function change({ holders }: Panel, edit: (text: string, holder: Holder) => string, group?: string): void {
   run(
-    keepingOverlays(({ text, selection }) => ({
-      text: withTwinsRestyled(text, edit(text), selected, selection),
-      selected,
-      kind: "field",
-    })),
+    keepingOverlays(({ text, selected, selection }) => {
+      const edited = holders.reduce((text, holder) => edit(text, holder), text);
+      const restyled = holders.reduce((after, { path }) => withTwinsRestyled(text, after, path, selection), edited);
+      return { text: restyled, selected, kind: "field" };
+    }),
     { isVerbatim: true, group },
   );
 }
 
 /** The values that a field offers, with their labels. */
-function choicesOf({ composition, selected }: Panel, { name, options, isReference }: Field): [string, string][] {
+function choicesOf({ name, options }: Field): [string, string][] {
   if (name === "font_weight") return WEIGHTS.map((label, index) => [`${index + 1}00`, label]);
-  if (!isReference) return options.map((option) => [option, wordsOf(option)]);
-  return [...elementsOf(composition)].flatMap(([path, one]) =>
-    one.id && path !== selected ? [[one.id, labelOf(one)]] : [],
-  );
+  return options.map((option) => [option, wordsOf(option)]);
 }
 
 /** Input since the field got the focus. Each keystroke replaces the previous one's edit, so a refilled field keeps its place. */
@@ -108,30 +114,40 @@ interface Typing {
   branch?: number;
 }
 
-export function Property({ panel, location, label, field, value: stated, onFocus }: PropertyProps): JSX.Element {
+export function Property({
+  panel,
+  location,
+  label,
+  field,
+  value: stated,
+  isMixed,
+  onFocus,
+}: PropertyProps): JSX.Element {
   const { composition, selected } = panel;
   const { name, kind, range } = field;
   const id = useId();
   const error = errorsAt(panel, location)[0]?.message;
-  const choices = choicesOf(panel, field);
-  const owner = location.slice(0, -1);
+  const choices = choicesOf(field);
   const inner = location.slice(steps(selected).length);
   const element = containerAt(composition, selected);
   const moment =
     inner.length === 1 && tracksOf(element, 0).has(name) && momentOf(layout.value, selected, ui.time.value);
-  const current = moment ? poseOf(element, moment)[name] : stated;
+  const current = moment && !isMixed ? poseOf(element, moment)[name] : stated;
   const [lastTyping, setTyping] = useState<Typing>();
   const [isNaming, setNaming] = useState(false);
+  const [typesId, setTypesId] = useState(false);
   // These have no result in the expansion.
   const [showsFormula, setShowsFormula] = useState(
-    isExpression(composition, current) && inner.some((step) => DIRECTIVES.includes(String(step))),
+    isExpression(composition, current) && inner.some((step) => [...DIRECTIVES, "define"].includes(String(step))),
   );
   const typing = lastTyping?.step === store.present.value.id ? lastTyping : undefined;
   const written = typing ? typing.written : current;
-  const isSet = current !== undefined;
+  const isSet = current !== undefined || Boolean(isMixed);
   const isFormula = isExpression(composition, written);
   const shown = isFormula || isExpression(composition, field.fallback) ? shownAt(selected, inner) : undefined;
-  const fallback = isExpression(composition, field.fallback) ? shown?.value : field.fallback;
+  const ownFallback = isExpression(composition, field.fallback) ? shown?.value : field.fallback;
+  const fallback = isMixed ? undefined : ownFallback;
+  const placeholder = isMixed ? MIXED : asText(fallback);
   const isOffScreen = isFormula && !selected && OFF_SCREEN.includes(String(location[0]));
   const binding = isFormula && !showsFormula && !typing && !isOffScreen ? shown?.binding : undefined;
   // A text with words of its own is edited with its placeholders.
@@ -141,7 +157,9 @@ export function Property({ panel, location, label, field, value: stated, onFocus
   const branch = asExpression ? undefined : (typing ?? shown)?.branch;
   // It is fixed, so that fields do not move under the pointer.
   const [isLong] = useState(!isFormula && asText(value).length > SHORT_VALUE);
-  const canDeclare = typeof location.at(-1) === "string" && !location.some((step) => NO_PLACEHOLDERS.includes(step));
+  const canDeclare =
+    field.isParameter ??
+    (typeof location.at(-1) === "string" && !location.some((step) => NO_PLACEHOLDERS.includes(step)));
   const declaration =
     canDeclare && !isFormula && !moment ? declarationOf(composition, field, value ?? fallback) : undefined;
   const ownFont = useSource(inner.join() === "font_family" ? asText(containerAt(composition, selected)?.font_url) : "");
@@ -149,24 +167,37 @@ export function Property({ panel, location, label, field, value: stated, onFocus
   const isTime = Boolean(selected) && inner.length === 1 && TIMES.includes(name) && !moment && !isFormula;
 
   function write(value: unknown): void {
-    const placement = placements.value.find(({ box }) => box.path === selected);
-    const square = name === "mask_shape" && value && placement?.element.source_url ? squareFields(placement) : {};
-    change(panel, (text) => withFields(withField(text, location, withBranch(written, branch, value)), owner, square));
+    change(panel, (text, { path, location, value: own }) => {
+      // Its own settings are switched on already.
+      if (value === true && isObject(own)) return text;
+      const placement = placements.value.find(({ box }) => box.path === path);
+      const square = name === "mask_shape" && value && placement?.element.source_url ? squareFields(placement) : {};
+      return withFields(withField(text, location, withBranch(written, branch, value)), location.slice(0, -1), square);
+    });
   }
   function type(typed: string): void {
-    function edit(text: string): string {
-      if (moment)
-        return quantity(typed) ? withPose(text, selected, moment, { [name]: typedValue(field, typed) }) : text;
+    const drawn = layout.value;
+    const time = ui.time.value;
+    function edit(text: string, { path, location }: Holder): string {
+      if (inner.length === 1 && tracksOf(containerAt(composition, path), 0).has(name)) {
+        const pose = { [name]: typedValue(field, typed) };
+        return quantity(typed) ? withPose(text, path, momentOf(drawn, path, time), pose) : text;
+      }
       // An empty field means its default, if it has one.
       const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
       return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
     }
     if (isTime) run(retype(name, typed ? typedValue(field, typed) : undefined), { isVerbatim: true, group: id });
-    else change(panel, name === "text" ? (text) => withoutLostWords(text, edit(text), selected) : edit, id);
+    else
+      change(
+        panel,
+        name === "text" ? (text, holder) => withoutLostWords(text, edit(text, holder), holder.path) : edit,
+        id,
+      );
     setTyping({ typed, step: store.present.value.id, written, branch });
   }
   function endTyping(): void {
-    if (typing && name === "text") declareTyped(selected, inner);
+    if (typing && (field.isParameter ? kind : name) === "text") declareTyped(selected, inner);
     setTyping(undefined);
   }
   function step(event: KeyboardEvent): void {
@@ -192,10 +223,25 @@ export function Property({ panel, location, label, field, value: stated, onFocus
       : asText(written).replace(/^\{\{.*\}\}/, () => asText(own));
     if (isTime) run(retype(name, undefined), { isVerbatim: true });
     else
-      change(panel, (text) =>
+      change(panel, (text, { location }) =>
         withField(text, location, binding && (left || name === "text") ? typedValue(field, left) : undefined),
       );
     refocus();
+  }
+  function setFont(fields: Values): void {
+    const own = field.isParameter ? { font_family: fields.font_family } : fields;
+    change(panel, (text, { location }) => withFields(text, location.slice(0, -1), own));
+  }
+  /** Gives the field its object form. */
+  function advance(): void {
+    if (inner.length === 1 && valueAt(element, ["keyframes", name]) && !moment)
+      return ui.report(`Keyframes set ${label}. Choose Advanced on one of their values, under More.`);
+    const now = momentOf(layout.value, selected, ui.time.value);
+    change(panel, (text, { path, location, value }) => {
+      if (isObject(value)) return text;
+      if (path && inner.length === 1 && (name === "x" || name === "y")) return withAim(text, path, name, now);
+      return withSeed({ ...panel, selected: path }, text, location, field);
+    });
   }
   function endNaming(): void {
     setNaming(false);
@@ -203,7 +249,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
   }
   /** The selection and the paths may change during an upload. */
   function uploadHandler(): (upload: Upload) => void {
-    const slot = name === "source_url" ? slotAt(selected) : undefined;
+    const slot = inner.join() === "source_url" ? slotAt(selected) : undefined;
     return (upload) =>
       run((context) => {
         if (slot) return { ...replacing(slot, upload)(context), selected: context.selected };
@@ -225,16 +271,29 @@ export function Property({ panel, location, label, field, value: stated, onFocus
           : binding.variable;
       return <ValueControl {...{ id, label, variable }} location={binding.location} />;
     }
+    if (field.isReference && !isFormula && !typesId)
+      return (
+        <ReferenceInput
+          {...{ id, label, composition, isMixed }}
+          candidates={candidatesFor(composition, selected, inner).filter(
+            (path) => !store.selection.value.includes(path),
+          )}
+          value={asText(value)}
+          onPick={(target) => change(panel, (text, { location }) => withTarget(text, location, target))}
+          onType={() => {
+            setTypesId(true);
+            refocus();
+          }}
+        />
+      );
     if (name === "font_family" && !asExpression)
       return (
         <FontInput
           id={id}
           fonts={panel.fonts}
-          value={ownFont.name || asText(value ?? fallback)}
-          onPick={(font_family) =>
-            change(panel, (text) => withFields(text, owner, { font_family, font_url: undefined }))
-          }
-          onPickFile={(font_url) => change(panel, (text) => withFields(text, owner, { font_url }))}
+          value={isMixed ? MIXED : ownFont.name || asText(value ?? fallback)}
+          onPick={(font_family) => setFont({ font_family, font_url: undefined })}
+          onPickFile={(font_url) => setFont({ font_url })}
           onBrowse={() => browse({ accept: FONT_FILES }, addFiles)}
         />
       );
@@ -243,7 +302,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
         <MediaInput
           {...{ id, label }}
           value={asText(value)}
-          placeholder={asText(fallback)}
+          placeholder={placeholder}
           onInput={type}
           onUpload={uploadHandler()}
         />
@@ -254,6 +313,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
           {...shared}
           type="checkbox"
           checked={(value ?? fallback) === true}
+          indeterminate={isMixed}
           onChange={(event) => write(event.currentTarget.checked)}
         />
       );
@@ -263,10 +323,11 @@ export function Property({ panel, location, label, field, value: stated, onFocus
       return (
         <select
           {...shared}
-          value={asText(value)}
+          value={isMixed ? MIXED : asText(value)}
           onChange={(event) => write(typedValue(field, event.currentTarget.value) || undefined)}
         >
-          <option value="">{asText(fallback) && `${nameOf(asText(fallback))} (default)`}</option>
+          {isMixed && <option disabled>{MIXED}</option>}
+          <option value="">{asText(ownFallback) && `${nameOf(asText(ownFallback))} (default)`}</option>
           {[...new Set([...labels.keys(), asText(value)])].filter(Boolean).map((option) => (
             <option value={option}>{nameOf(option)}</option>
           ))}
@@ -276,7 +337,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
     const props = {
       ...shared,
       value: typing?.typed ?? asText(value),
-      placeholder: asText(fallback),
+      placeholder,
       // Typing would cut a text off from its data.
       readOnly: isFormula && !asExpression && kind === "text" && branch === undefined,
       onInput: (event: { currentTarget: { value: string } }) => type(event.currentTarget.value),
@@ -314,6 +375,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
         isNaming ||
         asExpression ||
         field.isMultiline ||
+        field.isReference ||
         kind === "url" ||
         name === "font_family"
       }
@@ -332,11 +394,7 @@ export function Property({ panel, location, label, field, value: stated, onFocus
         {field.isInherited && !isSet && <small>inherited</small>}
         <span class="actions" data-prominent={isContent}>
           {field.groups.some(({ properties, items }) => properties ?? items) && (
-            <IconButton
-              icon="sliders"
-              label={`Advanced ${label}`}
-              onClick={() => change(panel, (text) => withSeed(panel, text, location, field))}
-            />
+            <IconButton icon="sliders" label={`Advanced ${label}`} onClick={advance} />
           )}
           {declaration && (
             <IconButton
@@ -387,7 +445,13 @@ export function Property({ panel, location, label, field, value: stated, onFocus
           {error}
         </small>
       )}
-      {isNaming && declaration && <Naming path={pathOf(owner)} declaration={declaration} onEnd={endNaming} />}
+      {isNaming && declaration && (
+        <Naming
+          paths={panel.holders.map(({ location }) => pathOf(location.slice(0, -1)))}
+          declaration={declaration}
+          onEnd={endNaming}
+        />
+      )}
     </div>
   );
 }

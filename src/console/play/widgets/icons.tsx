@@ -17,6 +17,9 @@ const ICONS = {
   bottom: "M2 13.5h12M5.5 11V2.5M10.5 11V6",
   horizontally: "M2.5 2v12M13.5 2v12M6.5 5h3v6h-3z",
   vertically: "M2 2.5h12M2 13.5h12M5 6.5h6v3H5z",
+  target: "M4 8a4 4 0 108 0 4 4 0 00-8 0M8 1.5V6M8 10v4.5M1.5 8H6M10 8h4.5",
+  component:
+    "M8 1.5l2.5 2.5L8 6.5 5.5 4zM8 9.5l2.5 2.5L8 14.5 5.5 12zM4 5.5L6.5 8 4 10.5 1.5 8zM12 5.5L14.5 8 12 10.5 9.5 8z",
   plus: "M8 3v10M3 8h10",
   minus: "M3 8h10",
   more: "M2.5 4h11M2.5 8h11M2.5 12h11",
