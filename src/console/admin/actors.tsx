@@ -1,7 +1,8 @@
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import type { Actor } from "../shared/api";
 import { usePoll } from "../shared/hooks";
+import { HasQuorum } from "./access";
 import { Loaded, Table } from "./layout";
 
 interface Row extends Actor {
@@ -29,40 +30,51 @@ function flatten(actors: Actor[], expanded: Record<string, boolean>, parent?: Ro
 export function Actors({ query }: { query: URLSearchParams }): JSX.Element {
   const tree = usePoll<Actor>(`admin/v1/actors?${query}`);
   const [expanded, setExpanded] = useState<Record<string, boolean>>({});
+  const hasQuorum = useContext(HasQuorum);
+  const isUnheard = !hasQuorum && tree.error?.status === 404;
   return (
-    <Loaded resource={tree}>
-      {(root) => (
-        <Table
-          rows={flatten(root.kind === "cluster" ? root.children : [root], expanded)}
-          empty="No process has reported."
-          columns={{
-            Actor: ({ id, name, depth, isOpen, children }) => (
-              <span class="actor" style={{ marginLeft: `${depth + 1}em` }}>
-                {children.length === 0 ? (
-                  name
-                ) : (
-                  <button aria-expanded={isOpen} onClick={() => setExpanded({ ...expanded, [id]: !isOpen })}>
-                    {name}
-                  </button>
-                )}
-              </span>
-            ),
-            Kind: (actor) => <span class="muted">{actor.kind}</span>,
-            State: ({ state }) => (
-              <p class="row">
-                {Object.entries(state).map(([key, value]) => (
-                  <code>
-                    <span class="muted">{key}=</span>
-                    {String(value)}
-                  </code>
-                ))}
-              </p>
-            ),
-            Mailbox: (actor) => actor.mailbox ?? "–",
-            Restarts: ({ restarts }) => <span class={restarts ? "bad" : ""}>{restarts}</span>,
-          }}
-        />
+    <>
+      {!hasQuorum && (
+        <p class="notice warn">
+          Processes report to the leader, so others than this server may run without being listed.
+        </p>
       )}
-    </Loaded>
+      {!isUnheard && (
+        <Loaded resource={tree}>
+          {(root) => (
+            <Table
+              rows={flatten(root.kind === "cluster" ? root.children : [root], expanded)}
+              empty="No process has reported."
+              columns={{
+                Actor: ({ id, name, depth, isOpen, children }) => (
+                  <span class="actor" style={{ marginLeft: `${depth + 1}em` }}>
+                    {children.length === 0 ? (
+                      name
+                    ) : (
+                      <button aria-expanded={isOpen} onClick={() => setExpanded({ ...expanded, [id]: !isOpen })}>
+                        {name}
+                      </button>
+                    )}
+                  </span>
+                ),
+                Kind: (actor) => <span class="muted">{actor.kind}</span>,
+                State: ({ state }) => (
+                  <p class="row">
+                    {Object.entries(state).map(([key, value]) => (
+                      <code>
+                        <span class="muted">{key}=</span>
+                        {String(value)}
+                      </code>
+                    ))}
+                  </p>
+                ),
+                Mailbox: (actor) => actor.mailbox ?? "–",
+                Restarts: ({ restarts }) => <span class={restarts ? "bad" : ""}>{restarts}</span>,
+              }}
+            />
+          )}
+        </Loaded>
+      )}
+    </>
   );
 }

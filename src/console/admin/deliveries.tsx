@@ -1,10 +1,13 @@
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
 import type { WebhookDelivery } from "../shared/api";
 import { Badge } from "../shared/components";
 import { dateTime } from "../shared/format";
+import { HasQuorum } from "./access";
 import { List } from "./layout";
 
 export function Deliveries({ query }: { query: URLSearchParams }): JSX.Element {
+  const hasQuorum = useContext(HasQuorum);
   return (
     <List<WebhookDelivery>
       path="admin/v1/deliveries"
@@ -43,7 +46,11 @@ export function Deliveries({ query }: { query: URLSearchParams }): JSX.Element {
         Attempts: ({ attempts, next_attempt_at }) => (
           <>
             {attempts.length}
-            {next_attempt_at && <div class="muted">Next: {new Date(next_attempt_at).toLocaleTimeString()}</div>}
+            {next_attempt_at && (
+              <div class="muted">
+                Next: {hasQuorum ? new Date(next_attempt_at).toLocaleTimeString() : "once there is a quorum"}
+              </div>
+            )}
           </>
         ),
         Workspace: (delivery) => delivery.workspace_id,

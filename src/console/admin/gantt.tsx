@@ -4,10 +4,11 @@ import { Empty, Ruler } from "../shared/components";
 import { bytes, duration, percent, plural } from "../shared/format";
 import { usePoll } from "../shared/hooks";
 import { lanes, startedAttempts } from "./bars";
+import { withFileNames } from "./files";
 import { Card, Legend, Table } from "./layout";
-import type { Job, NodeList } from "../shared/api";
+import type { Job, JobFile, NodeList } from "../shared/api";
 
-export function Gantt({ job }: { job: Job }): JSX.Element {
+export function Gantt({ job, files }: { job: Job; files: JobFile[] }): JSX.Element {
   const nodes = usePoll<NodeList>("admin/v1/nodes", () => true).data?.data;
   const [showsAll, setShowsAll] = useState(false);
   const bars = startedAttempts(job.tasks, Date.now());
@@ -78,7 +79,11 @@ export function Gantt({ job }: { job: Job }): JSX.Element {
             Read: (bar) => (bar.bytes_in == null ? "" : bytes(bar.bytes_in)),
             Written: (bar) => (bar.bytes_out == null ? "" : bytes(bar.bytes_out)),
             Error: (bar) => (
-              <p>{bar.tone === "lost" ? "The node stopped responding or was restarted." : bar.error?.message}</p>
+              <p>
+                {bar.tone === "lost"
+                  ? "The node stopped responding or was restarted."
+                  : bar.error && withFileNames(bar.error, files).message}
+              </p>
             ),
           }}
         />

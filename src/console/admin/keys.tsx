@@ -1,11 +1,12 @@
 import type { JSX, TargetedSubmitEvent } from "preact";
 import { useState } from "preact/hooks";
-import { type Key, type KeyList, request, setApiKey } from "../shared/api";
+import { type Key, type KeyList, apiKey, request, setApiKey } from "../shared/api";
 import { Alert, Badge, CopyButton } from "../shared/components";
 import { dateTime, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { Controls } from "./access";
 import { Card, Loaded, Table } from "./layout";
+import { fullAccessUntil, hasSecret, revocationEffect } from "./lockout";
 
 const DAY_MS = 86_400_000;
 const LIFETIME_DAYS = [1, 7, 30, 90, 365];
@@ -24,13 +25,14 @@ function expiry({ expires_at }: Key): JSX.Element {
 export function Keys(): JSX.Element {
   const keys = usePoll<KeyList>("admin/v1/keys");
   const action = useAction(keys.reload);
-  const [created, setCreated] = useState("");
+  const [created, setCreated] = useState<Key & { key: string }>();
   const [api, setApi] = useState("workspace");
   const [scope, setScope] = useState("full");
   const [days, setDays] = useState(0);
   // The first key closes an open server. A workspace key or a restricted one would lock the operator out.
   const isFirst = keys.data?.data.length === 0;
   const admin = isFirst || api === "admin";
+  const ownExpiry = keys.data?.data.find((key) => hasSecret(key, apiKey()))?.expires_at;
 
   function selectApi(api: string): void {
     setApi(api);
@@ -44,17 +46,25 @@ export function Keys(): JSX.Element {
     if (!isFirst) fields.scope = scope;
     if (!isFirst && days > 0) fields.expires_at = new Date(Date.now() + days * DAY_MS).toISOString();
     action.run(async () => {
-      const { key } = await request<{ key: string }>("POST", "admin/v1/keys", { ...fields, admin });
-      if (isFirst) setApiKey(key);
+      const key = await request<Key & { key: string }>("POST", "admin/v1/keys", { ...fields, admin });
+      if (isFirst) setApiKey(key.key);
       setCreated(key);
     });
   }
-  function revoke({ id, hint }: Key): void {
-    const effect =
-      keys.data?.data.length === 1
-        ? "It is the last key, and the server stays closed without it."
-        : "Its users lose access immediately.";
-    if (confirm(`Revoke ${hint}? ${effect}`)) action.run(() => request("DELETE", `admin/v1/keys/${id}`));
+  function revoke(key: Key): void {
+    action.run(async () => {
+      // Another operator may have revoked a key since the last refresh.
+      const { data } = await request<KeyList>("GET", "admin/v1/keys");
+      const isOwn = hasSecret(key, apiKey());
+      // The sign-in page would replace the only view of the new key's secret.
+      const successors = data.filter(({ id }) => id === created?.id && id !== key.id);
+      const successor = isOwn && fullAccessUntil(successors) > Date.now() ? created : undefined;
+      const session = successor ? "switch" : isOwn ? "sign-out" : "none";
+      if (!confirm(`Revoke ${key.hint}? ${revocationEffect(key, data, session, Date.now())}`)) return;
+      if (successor) setApiKey(successor.key);
+      await request("DELETE", `admin/v1/keys/${key.id}`);
+      if (key.id === created?.id) setCreated(undefined);
+    });
   }
   return (
     <Loaded resource={keys}>
@@ -112,11 +122,14 @@ export function Keys(): JSX.Element {
                 </button>
               </Controls>
             </form>
-            <small class="muted">{isFirst ? "The first key is an admin key with full access." : SCOPES[scope]}</small>
+            <small class="muted">
+              {isFirst ? "The first key is an admin key with full access." : SCOPES[scope]}
+              {admin && ownExpiry && ` It expires no later than your key, on ${dateTime(ownExpiry)}.`}
+            </small>
             {created && (
               <div class="notice good row" role="status">
-                This key is shown only once: <code class="grow">{created}</code>
-                <CopyButton text={created} />
+                This key is shown only once: <code>{created.key}</code>
+                <CopyButton text={created.key} />
               </div>
             )}
           </Card>
@@ -125,7 +138,11 @@ export function Keys(): JSX.Element {
             rows={data}
             empty="No keys: anyone on this machine can use the server. After the first key, every request needs one."
             columns={{
-              Key: (key) => <code>{key.hint}</code>,
+              Key: (key) => (
+                <>
+                  <code>{key.hint}</code> {hasSecret(key, apiKey()) && <span class="badge">yours</span>}
+                </>
+              ),
               Name: (key) => key.name,
               Workspace: (key) =>
                 key.workspace ? <a href={`#/workspaces/${key.workspace}`}>{key.workspace}</a> : <Badge state="admin" />,

@@ -5,7 +5,7 @@ import "../shared/base.css";
 import { Empty } from "../shared/components";
 import { usePoll } from "../shared/hooks";
 import { Brand, KeyGate, OTHER_PAGE, SessionButtons } from "../shared/session";
-import { ReadOnly, useHasReadOnlyKey } from "./access";
+import { ExpiryBanner, HasQuorum, ReadOnly, hasReadOnlyKey, useKeys } from "./access";
 import { Actors } from "./actors";
 import { Batches } from "./batches";
 import { Deliveries } from "./deliveries";
@@ -50,7 +50,8 @@ function Console(): JSX.Element {
   const [, path = "", id] = route.split("/");
   const page = PAGES.find((page) => page.path === path);
   const raft = usePoll<Raft>("admin/v1/raft");
-  const isReadOnly = useHasReadOnlyKey();
+  const keys = useKeys();
+  const isReadOnly = hasReadOnlyKey(keys);
   useEffect(() => {
     const navigate = (): void => setHash(location.hash);
     navigate();
@@ -78,20 +79,23 @@ function Console(): JSX.Element {
       <main class="stack">
         <QuorumBanner raft={raft} />
         <SettingsBanner raft={raft} />
+        <ExpiryBanner keys={keys} />
         {isReadOnly && <p class="notice muted">Your admin key is read-only, so changes are disabled.</p>}
         <ReadOnly.Provider value={isReadOnly}>
-          {page?.Detail && id ? (
-            <page.Detail key={id} id={id} query={new URLSearchParams(query)} />
-          ) : (
-            <>
-              <h1>{page?.title ?? "Not found"}</h1>
-              {page ? (
-                <page.View raft={raft} query={new URLSearchParams(query)} />
-              ) : (
-                <Empty>There is no such page.</Empty>
-              )}
-            </>
-          )}
+          <HasQuorum.Provider value={raft.data?.has_quorum ?? true}>
+            {page?.Detail && id ? (
+              <page.Detail key={id} id={id} query={new URLSearchParams(query)} />
+            ) : (
+              <>
+                <h1>{page?.title ?? "Not found"}</h1>
+                {page ? (
+                  <page.View raft={raft} query={new URLSearchParams(query)} />
+                ) : (
+                  <Empty>There is no such page.</Empty>
+                )}
+              </>
+            )}
+          </HasQuorum.Provider>
         </ReadOnly.Provider>
       </main>
     </div>
@@ -99,7 +103,12 @@ function Console(): JSX.Element {
 }
 
 render(
-  <KeyGate probe="admin/v1/raft" label="Admin key" command="framelane keys create --admin">
+  <KeyGate
+    probe="admin/v1/raft"
+    label="Admin key"
+    command="framelane keys create --admin"
+    advice="If no admin key is left, stop the server first, and run the command on its machine."
+  >
     <Console />
   </KeyGate>,
   document.body,

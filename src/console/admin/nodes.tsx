@@ -42,7 +42,7 @@ export function Nodes(): JSX.Element {
               ),
               State: (node) => <Badge state={has_quorum ? node.state : "unknown"} />,
               "Slots busy": ({ slots, state }) =>
-                state === "dead" ? (
+                state === "dead" || !has_quorum ? (
                   "–"
                 ) : (
                   <span class="row">
@@ -63,9 +63,10 @@ export function Nodes(): JSX.Element {
                   {missing_fonts.length > 0 && <p class="warn">Missing fonts: {missing_fonts.join(", ")}</p>}
                 </>
               ),
-              Cache: (node) => bytes(node.cache_bytes),
+              Cache: (node) => (has_quorum ? bytes(node.cache_bytes) : "–"),
               Version: (node) => node.version,
               Action: (node) =>
+                has_quorum &&
                 ACTIONS[node.state] && (
                   <Controls>
                     <button onClick={() => change(node)}>{ACTIONS[node.state]}</button>

@@ -2,10 +2,21 @@ import type { JSX } from "preact";
 import { Empty } from "../shared/components";
 import { dateTime, duration, percent, plural } from "../shared/format";
 import { type Resource, usePoll } from "../shared/hooks";
+import { withFileNames } from "./files";
 import { Card, Legend, Loaded, Stat, Table } from "./layout";
 import { QuorumStat } from "./raft";
-import { jobLink } from "./renders";
-import type { JobList, Node, NodeList, Overview as Figures, Raft, ThroughputMinute as Minute } from "../shared/api";
+import { jobLink, useFiles } from "./renders";
+import type {
+  Job,
+  JobList,
+  Node,
+  NodeList,
+  Overview as Figures,
+  Raft,
+  ThroughputMinute as Minute,
+} from "../shared/api";
+
+const STALLED = "Waiting for a quorum";
 
 function sum<K extends string>(rows: Record<NoInfer<K>, number>[], key: K): number {
   return rows.reduce((total, row) => total + row[key], 0);
@@ -15,6 +26,8 @@ export function Overview({ raft }: { raft: Resource<Raft> }): JSX.Element {
   const figures = usePoll<Figures>("admin/v1/overview");
   const nodes = usePoll<NodeList>("admin/v1/nodes");
   const failures = usePoll<JobList>("admin/v1/jobs?state=failed&limit=5&tasks=false");
+  // The cluster's clock stops too, and with it the age of the oldest job.
+  const isStalled = raft.data?.has_quorum === false;
   return (
     <>
       <Loaded resource={figures}>
@@ -27,8 +40,13 @@ export function Overview({ raft }: { raft: Resource<Raft> }): JSX.Element {
                   has_quorum ? <NodeStats nodes={data} /> : <Stat label="Nodes ready">Unknown</Stat>
                 }
               </Loaded>
-              <Stat label="Processing">{processing.toLocaleString()}</Stat>
-              <Stat label="Queued" note={queued ? `Oldest: ${duration(oldest_queued_seconds * 1000)}` : ""}>
+              <Stat label="Processing" note={isStalled && processing ? STALLED : ""}>
+                {processing.toLocaleString()}
+              </Stat>
+              <Stat
+                label="Queued"
+                note={queued ? (isStalled ? STALLED : `Oldest: ${duration(oldest_queued_seconds * 1000)}`) : ""}
+              >
                 {queued.toLocaleString()}
               </Stat>
             </div>
@@ -50,17 +68,22 @@ export function Overview({ raft }: { raft: Resource<Raft> }): JSX.Element {
             columns={{
               Render: jobLink,
               Workspace: (job) => job.workspace,
-              Error: ({ error }) => (
-                <p>
-                  <code class="bad">{error?.code}</code> {error?.message}
-                </p>
-              ),
+              Error: (job) => <Failure job={job} />,
               Failed: (job) => dateTime(job.finished_at ?? job.created_at),
             }}
           />
         )}
       </Loaded>
     </>
+  );
+}
+
+function Failure({ job: { id, error } }: { job: Job }): JSX.Element {
+  const files = useFiles(error?.details.length ? id : undefined);
+  return (
+    <p>
+      <code class="bad">{error?.code}</code> {error && withFileNames(error, files).message}
+    </p>
   );
 }
 

@@ -15,12 +15,32 @@ export function QuorumBanner({ raft: { data, error } }: { raft: Resource<Raft> }
       </p>
     );
   if (!data || (data.has_quorum && down.length === 0)) return null;
+  const unreachable = down.length > 0 && `${plural(down.length, "coordinator")} unreachable: ${down.join(", ")}`;
+  if (data.has_quorum)
+    return (
+      <p class="notice warn" role="alert">
+        {unreachable}
+      </p>
+    );
+  const missing = majority(data) - (data.voters.length - down.length);
   return (
-    <p class={`notice ${data.has_quorum ? "warn" : "bad"}`} role="alert">
-      {!data.has_quorum && "No quorum: renders are neither accepted nor scheduled, and node states are unknown. "}
-      {down.length > 0 && `${plural(down.length, "coordinator")} unreachable: ${down.join(", ")}`}
-    </p>
+    <div class="notice bad" role="alert">
+      <p>
+        <strong>No quorum:</strong> renders are neither accepted nor scheduled, and changes are disabled. The pages show
+        this server's last copy of the state.
+      </p>
+      <p>
+        {unreachable && `${unreachable}. `}
+        {missing > 0
+          ? `Start or reconnect ${missing} of them, and work resumes. If their disks are lost, see the runbooks in the manual's page on clusters.`
+          : "A majority responds, but has no leader. If this lasts, check the network between the coordinators, and their logs."}
+      </p>
+    </div>
   );
+}
+
+function majority({ voters }: Raft): number {
+  return Math.floor(voters.length / 2) + 1;
 }
 
 /** Shown on every page while the coordinators' settings differ. */
@@ -42,11 +62,9 @@ export function QuorumStat({ raft }: { raft: Raft }): JSX.Element {
     : up < raft.voters.length
       ? ["warn", "Degraded"]
       : ["good", "Healthy"];
+  const margin = raft.has_quorum ? `tolerates ${plural(raft.failure_tolerance, "failure")}` : `needs ${majority(raft)}`;
   return (
-    <Stat
-      label="Quorum"
-      note={`${up} of ${raft.voters.length} up, tolerates ${plural(raft.failure_tolerance, "failure")}`}
-    >
+    <Stat label="Quorum" note={`${up} of ${raft.voters.length} up, ${margin}`}>
       <span class={tone}>{text}</span>
     </Stat>
   );
@@ -54,7 +72,8 @@ export function QuorumStat({ raft }: { raft: Raft }): JSX.Element {
 
 function role(raft: Raft, member: RaftMember): string {
   if (raft.learners.includes(member)) return "learner";
-  return raft.has_quorum && member.id === raft.leader_id ? "leader" : "follower";
+  if (!raft.has_quorum) return "voter";
+  return member.id === raft.leader_id ? "leader" : "follower";
 }
 
 export function RaftGroup({ raft }: { raft: Resource<Raft> }): JSX.Element {
@@ -77,7 +96,7 @@ export function RaftGroup({ raft }: { raft: Resource<Raft> }): JSX.Element {
               Address: (member) => member.address,
               Role: (member) => <Badge state={role(group, member)} />,
               Health: (member) => <Badge state={member.reachable ? "reachable" : "unreachable"} />,
-              "Lag (log entries)": (member) => member.lag ?? "unknown",
+              "Lag (log entries)": (member) => (member.reachable ? member.lag : null) ?? "unknown",
             }}
           />
           {!!group.differing_settings?.length && (

@@ -1,13 +1,16 @@
 import type { JSX } from "preact";
-import { type Job, type Render, isActive, request } from "../shared/api";
+import { type Job, type JobFile, type Render, isActive, request } from "../shared/api";
 import { Alert, Badge, CopyButton, Empty, Player, Problems, Progress } from "../shared/components";
 import { bytes, dateTime, duration, plural } from "../shared/format";
 import { useAction, usePoll } from "../shared/hooks";
 import { OTHER_PAGE } from "../shared/session";
 import { Controls } from "./access";
+import { batchLink, canRetry, retryBatch, useBatch } from "./batches";
+import { withFileNames } from "./files";
 import { Gantt } from "./gantt";
 import { Card, Loaded, Stat } from "./layout";
-import { elapsed, waitingReason } from "./renders";
+import { elapsed, useFiles } from "./renders";
+import { waitingReason } from "./waiting";
 
 const PRIORITIES = Array.from({ length: 21 }, (_, index) => 10 - index);
 
@@ -15,10 +18,16 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
   const path = `admin/v1/jobs/${encodeURIComponent(id)}`;
   const resource = usePoll<Job>(path, (job) => !isActive(job.status));
   const action = useAction(resource.reload);
+  const files = useFiles(resource.data?.id);
+  const failure = resource.data?.error ?? resource.data?.delivery_error;
+  const batch = useBatch(resource.data?.batch?.id);
+  // A row that is retried alone never reaches its batch. That is all that is left once the batch has expired.
+  const retriesBatch = !!resource.data?.batch && !resource.data.delivery_error && batch.error?.status !== 404;
   function cancel(): void {
     if (confirm(`Cancel ${id}?`)) action.run(() => request("POST", `${path}/cancel`));
   }
   async function retry(): Promise<void> {
+    if (retriesBatch && batch.data) return retryBatch(batch.data);
     location.hash = `/renders/${(await request<Job>("POST", `${path}/retry`)).id}`;
   }
   return (
@@ -52,15 +61,27 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
                 </>
               ) : (
                 (job.status !== "completed" || job.delivery_error) && (
-                  <button class="primary" disabled={action.isBusy} onClick={() => action.run(retry)}>
-                    {job.delivery_error ? "Retry delivery" : "Retry"}
+                  <button
+                    class="primary"
+                    disabled={action.isBusy || (retriesBatch && !(batch.data && canRetry(batch.data)))}
+                    onClick={() => action.run(retry)}
+                  >
+                    {job.delivery_error ? "Retry delivery" : retriesBatch ? "Retry batch" : "Retry"}
                   </button>
                 )
               )}
             </Controls>
           </header>
+          {job.batch && (
+            <p>
+              Row {job.batch.row} of {batchLink(job.batch.id)}.{" "}
+              {["failed", "cancelled"].includes(job.status) &&
+                isActive(batch.data?.status) &&
+                "It can be retried once the batch has finished or is cancelled."}
+            </p>
+          )}
           <Alert error={action.error} />
-          <Alert error={job.error ?? job.delivery_error} />
+          <Alert error={failure && withFileNames(failure, files)} />
           {job.waiting_reason && <p class="notice warn">Waiting: {waitingReason(job)}.</p>}
           <div class="stats">
             <Stat label="Workspace" note={dateTime(job.created_at)}>
@@ -80,10 +101,10 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
             </Stat>
             <Cost job={job} />
           </div>
-          <Gantt job={job} />
+          <Gantt job={job} files={files} />
           {job.kind === "render" && (
             <div class="columns">
-              <Result path={path} />
+              <Result path={path} files={files} />
               <Composition path={path} />
             </div>
           )}
@@ -105,7 +126,7 @@ function Cost({ job }: { job: Job }): JSX.Element | null {
   );
 }
 
-function Result({ path }: { path: string }): JSX.Element {
+function Result({ path, files }: { path: string; files: JobFile[] }): JSX.Element {
   const render = usePoll<Render>(`${path}/render`, (render) => !isActive(render.status));
   return (
     <div class="stack">
@@ -122,7 +143,7 @@ function Result({ path }: { path: string }): JSX.Element {
             {warnings.length > 0 && (
               <Card title="Warnings">
                 <div class="notice warn">
-                  <Problems problems={warnings} />
+                  <Problems problems={warnings.map((warning) => withFileNames(warning, files))} />
                 </div>
               </Card>
             )}

@@ -1,26 +1,17 @@
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
 import { Badge, Progress, Thumbnail } from "../shared/components";
 import { dateTime, duration, plural } from "../shared/format";
 import { usePoll } from "../shared/hooks";
+import { HasQuorum } from "./access";
+import { BatchSummary } from "./batches";
 import { Loaded, Metadata, PAGE_SIZE, Pages, STATUSES, StatusFilter, Table, filter } from "./layout";
-import type { Job, JobList } from "../shared/api";
+import { waitingReason } from "./waiting";
+import type { Job, JobFile, JobFileList, JobList } from "../shared/api";
 
-const WAITING: Record<string, string> = {
-  upload_pending: "An upload or import is not ready",
-  retry_delay: "A failed task is in backoff",
-  nodes_quarantined: "All live nodes are quarantined or drained",
-  nodes_drained: "All live nodes are drained",
-  no_node: "No render node is running",
-  fingerprint: "No available node has its fingerprint",
-  quota: "The workspace is at its concurrency limit",
-  provider: "It waits for a speech provider",
-  source_unavailable: "A source's host is overloaded or down",
-  node_lost: "It was lost with a node, and backs off or waits for a node of its own",
-  no_slot: "All slots are busy",
-};
-
-export function waitingReason({ waiting_reason }: Job): string | null | undefined {
-  return waiting_reason && (WAITING[waiting_reason] ?? waiting_reason);
+export function useFiles(jobId: string | undefined): JobFile[] {
+  const path = jobId && `admin/v1/jobs/${encodeURIComponent(jobId)}/files`;
+  return usePoll<JobFileList>(path, () => true).data?.data ?? [];
 }
 
 export function jobLink(job: Job): JSX.Element {
@@ -51,6 +42,9 @@ export function elapsed({ started_at, finished_at }: Job): string {
 
 export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
   const jobs = usePoll<JobList>(`admin/v1/jobs?limit=${PAGE_SIZE}&tasks=false&renders=true&${query}`);
+  const batchId = query.get("batch_id");
+  // Without a quorum each download first waits for a leader, and a page of thumbnails would hold up the polls.
+  const hasQuorum = useContext(HasQuorum);
   return (
     <>
       <div class="row" role="search">
@@ -64,11 +58,7 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
         <input aria-label="Workspace" placeholder="Workspace" {...filter(query, "workspace")} />
         <StatusFilter query={query} name="state" statuses={STATUSES} />
       </div>
-      {query.has("batch_id") && (
-        <p>
-          The rows of <code>{query.get("batch_id")}</code>
-        </p>
-      )}
+      {batchId && <BatchSummary key={batchId} id={batchId} />}
       <Loaded resource={jobs}>
         {({ data, next_cursor }) => (
           <>
@@ -82,10 +72,11 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
               columns={{
                 Render: (job) => (
                   <div class="row unbroken">
-                    <Thumbnail output={job.render?.output} />
+                    <Thumbnail output={hasQuorum ? job.render?.output : undefined} />
                     <div>
                       <FileName job={job} />
                       {jobLink(job)}
+                      {batchId && job.batch && <div class="muted summary">Row {job.batch.row}</div>}
                       <Metadata of={job.render} />
                     </div>
                   </div>
@@ -100,12 +91,12 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
                     )}
                   </>
                 ),
-                Details: (job) =>
-                  job.status === "processing" ? (
-                    <Progress fraction={job.progress} />
-                  ) : (
+                Details: (job) => (
+                  <>
+                    {job.status === "processing" && <Progress fraction={job.progress} />}
                     <span class="muted">{waitingReason(job) ?? job.error?.code}</span>
-                  ),
+                  </>
+                ),
                 Workspace: (job) => job.workspace,
                 Created: (job) => dateTime(job.created_at),
                 Duration: ({ render }) => (render?.output ? duration(render.output.duration * 1000) : "–"),

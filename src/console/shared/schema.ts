@@ -73,6 +73,7 @@ export type Batch = {
   warnings: Warning[];
   workspace_id: string;
 };
+export type BatchColumn = { matches?: string | null; name: string; sample: string };
 export type BatchCounts = {
   cancelled: number;
   completed: number;
@@ -87,21 +88,27 @@ export type BatchDeliveries = { failed: number; pending: number };
 export type BatchDryRun = {
   excluded_count?: number | null;
   extremes?: BatchExtreme[] | null;
+  header?: BatchHeader | null;
   invalid_rows?: BatchInvalidRow[];
+  local_files?: BatchLocalFile[];
   row_count: number;
   rows?: BatchDryRunRow[] | null;
   summary?: string | null;
   valid: boolean;
   violations: Violation[];
 };
-export type BatchDryRunRow = { row: number; values: { [key: string]: unknown } };
+export type BatchDryRunRow = { file_row?: number | null; row: number; values: { [key: string]: unknown } };
 export type BatchExtreme = { column: string; kind: string; row: number; size: number };
+export type BatchFileRow = { cells: string[]; file_row: number };
+export type BatchHeader = { columns: BatchColumn[]; file_row: number; first_rows: BatchFileRow[] };
 export type BatchInvalidRow = { errors: ErrorDetail[]; row: number };
 export type BatchList = { data: Batch[]; has_more: boolean; next_cursor?: string | null };
+export type BatchLocalFile = { link?: string | null; path: string };
 export type BatchRef = { id: string; row: number };
 export type BatchRow = {
   erased: boolean;
   errors?: ErrorDetail[] | null;
+  file_row?: number | null;
   render?: Render | null;
   row: number;
   status: "queued" | "processing" | "completed" | "failed" | "cancelled" | "invalid";
@@ -171,6 +178,7 @@ export type FrameLayout = {
 };
 export type Frames = { done: number; total?: number | null };
 export type Job = {
+  batch?: BatchRef | null;
   created_at: string;
   delivery_error?: RenderError | null;
   error?: RenderError | null;
@@ -190,6 +198,8 @@ export type Job = {
   waiting_reason?: string | null;
   workspace: string;
 };
+export type JobFile = { filename?: string | null; path: string; url: string };
+export type JobFileList = { data: JobFile[] };
 export type JobList = { data: Job[]; has_more: boolean; next_cursor?: string | null };
 export type Key = {
   admin: boolean;

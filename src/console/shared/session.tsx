@@ -49,11 +49,13 @@ interface GateProps {
   label: string;
   /** The command that creates such a key. */
   command: string;
+  /** A further sentence on getting a key. */
+  advice?: string;
   children: ComponentChildren;
 }
 
 /** Shows its children until the server asks for a key. */
-export function KeyGate({ probe, label, command, children }: GateProps): JSX.Element {
+export function KeyGate({ probe, label, command, advice, children }: GateProps): JSX.Element {
   const [isLocked, setLocked] = useState(false);
   const [key, setKey] = useState("");
   const signIn = useAction(() => setLocked(false));
@@ -91,7 +93,7 @@ export function KeyGate({ probe, label, command, children }: GateProps): JSX.Ele
           Continue
         </button>
         <p class="muted">
-          Create one with <code>{command}</code>. It is kept until you close this tab.
+          Create one with <code>{command}</code>. It is kept until you close this tab. {advice}
         </p>
       </form>
     </main>

@@ -75,7 +75,9 @@ test("results, cache hits and errors are shown, and markup stays text", async ({
   });
   await page.keyboard.type("go");
   await expect(page.getByRole("img", { name: "2 completed, 1 failed, 20 frames" })).toBeVisible();
-  await expect(page.getByRole("row", { name: failed.id })).toContainText(failed.error.message + MARKUP);
+  await expect(page.getByRole("row", { name: failed.id })).toContainText(
+    failed.error.message.replace("elements[0].source_url", `${server.edge}/missing.mp4`) + MARKUP,
+  );
   await audit(page);
   await page.unrouteAll({ behavior: "wait" });
   await page.keyboard.type("ga");
@@ -113,7 +115,7 @@ test("an operator cancels a batch", async ({ page, request, server }) => {
   const row = page.getByRole("row", { name: id });
   await row.getByRole("button", { name: "Cancel" }).click();
   await expect(row).toContainText("cancelled");
-  await expect(row.getByRole("button")).toHaveCount(0);
+  await expect(row.getByRole("button")).toHaveText(["Retry batch"]);
 });
 
 test("the list loads one page, and its filters are deep links", async ({ page, request, server }) => {

@@ -5,8 +5,10 @@ import { format } from "prettier";
 import { test } from "./fixtures";
 
 const FILE = "shared/schema.ts";
-const ROOTS = `Actor AdminUsage AdminWorkspaceList BatchDryRun BatchList BatchRowList Download DryRun EditResult JobList
-  KeyList NodeList Overview PreviewImage ProjectList Raft RenderList Upload WebhookDeliveryList`.split(/\s+/);
+const ROOTS = `Actor AdminUsage AdminWorkspaceList BatchDryRun BatchList BatchRowList Download DryRun EditResult
+  JobFileList JobList KeyList NodeList Overview PreviewImage ProjectList Raft RenderList Upload WebhookDeliveryList`.split(
+  /\s+/,
+);
 
 test("the API's types are those of the OpenAPI document (UPDATE_DOCS=1 rewrites them)", async ({ request }) => {
   const all = (await (await request.get("/openapi.json")).json()).components.schemas;
