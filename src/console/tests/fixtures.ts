@@ -13,28 +13,38 @@ import axe from "axe-core";
 export const BINARY = process.env.FRAMELANE_BINARY ?? "../../target/debug/framelane";
 export const MARKUP = `<img id="injected" src=x onerror="alert('x')">`;
 
+/** Starts a server on loopback, and returns the addresses that it prints. */
+export async function startServer(settings) {
+  const data = await mkdtemp(`${tmpdir()}/framelane-`);
+  const child = spawn(BINARY, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
+    env: {
+      ...process.env,
+      FRAMELANE__LOG__FILTER: "error",
+      FRAMELANE__RENDER__SLOTS: "1",
+      FRAMELANE__RENDER__WORKER_MEMORY: "1 GiB",
+      ...settings,
+    },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const exit = once(child, "exit");
+  const [line] = await once(createInterface(child.stdout), "line");
+  const kill = () => child.kill("SIGKILL");
+  async function remove() {
+    kill();
+    await exit;
+    await rm(data, { recursive: true, maxRetries: 5 });
+  }
+  return { ...JSON.parse(line), kill, remove };
+}
+
 export const test = base.extend({
   /** Matches the failed requests that the test provokes. The browser logs them as errors. */
   provoked: [undefined, { option: true }],
   settings: [{}, { option: true }],
   server: async ({ settings }, use) => {
-    const data = await mkdtemp(`${tmpdir()}/framelane-`);
-    const child = spawn(BINARY, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
-      env: {
-        ...process.env,
-        FRAMELANE__LOG__FILTER: "error",
-        FRAMELANE__RENDER__SLOTS: "1",
-        FRAMELANE__RENDER__WORKER_MEMORY: "1 GiB",
-        ...settings,
-      },
-      stdio: ["ignore", "pipe", "inherit"],
-    });
-    const exit = once(child, "exit");
-    const [line] = await once(createInterface(child.stdout), "line");
-    await use({ ...JSON.parse(line), kill: () => child.kill("SIGKILL") });
-    child.kill("SIGKILL");
-    await exit;
-    await rm(data, { recursive: true, maxRetries: 5 });
+    const server = await startServer(settings);
+    await use(server);
+    await server.remove();
   },
   /** Copies a file to where the browser can read it. A snap cannot read the build cache, which is in a hidden directory. */
   // eslint-disable-next-line no-empty-pattern -- Playwright requires the pattern.
