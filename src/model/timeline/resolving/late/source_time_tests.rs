@@ -140,8 +140,8 @@ proptest! {
         let ElementKind::Video(video) = &element.kind else {
             panic!("the footage is a video");
         };
-        let [start, end] = span(&timeline, 1);
-        let frame = MediaTime::from_f64(start + share * (end - start)).frame_count(timeline.composition.frame_rate);
+        let (start, end) = timeline.own_span(element).unwrap();
+        let frame = (start + (end - start).times(share)).frame_count(timeline.composition.frame_rate);
         let time = MediaTime::of_frame(FrameIndex(frame), timeline.composition.frame_rate);
         let shown = timeline.source_frame(element, video, time).unwrap() as f64 / FPS as f64;
 
