@@ -18,7 +18,7 @@ import { ProblemList } from "./inspector/problems";
 import { Properties } from "./inspector/properties";
 import { Conflict } from "./projects/dialogs";
 import { isKept, loadDocument, watchDocument } from "./projects/documents";
-import { addFiles, mapColumns, onDragLeave, onDragOver, onDrop, showBatch } from "./shell/drops";
+import { addFiles, onDragLeave, onDragOver, onDrop, showBatch } from "./shell/drops";
 import { Header } from "./shell/header";
 import { watchKeys } from "./shell/shortcuts";
 import { type Capabilities, Toolbar } from "./shell/toolbar";
@@ -99,7 +99,7 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
           )}
           {batch?.row && (
             <OpenedRow
-              row={batch.row.row}
+              row={batch.row}
               file={batch.input.rows.file}
               onBack={() => ui.task(() => showBatch(batch.input.rows))}
               onClose={closeBatch}
@@ -128,12 +128,11 @@ function Playground({ schema, capabilities }: { schema: Schema; capabilities: Ca
       </main>
       {batch && (
         <BatchDialog
-          key={batch.input.rows.original}
+          key={batch.input.rows.file}
           input={batch.input}
           isHidden={!!batch.row}
           onOpen={(row) => openRow(batch.input, row)}
           onFiles={addFiles}
-          onMap={mapColumns}
           onClose={closeBatch}
         >
           <Status />

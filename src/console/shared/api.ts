@@ -46,9 +46,10 @@ export interface SendOptions {
   signal?: AbortSignal;
   /** A 429 with one of these codes is retried after its `Retry-After`. */
   retryOn?: ("rate_limited" | "queue_full")[];
+  idempotencyKey?: string;
 }
 
-/** A string is sent as JSON text, and a file as CSV. */
+/** A string is sent as JSON text, a file as CSV, and a form as such. */
 export async function send(
   method: string,
   path: string,
@@ -57,14 +58,17 @@ export async function send(
 ): Promise<Response> {
   const timeout = AbortSignal.timeout(method === "GET" ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS);
   const key = apiKey();
+  // The browser declares a form's type, with its boundary.
+  const isForm = body instanceof FormData;
   const response = await fetch(path, {
     method,
     headers: {
       Accept: options.accept ?? "application/json",
       ...(key && { Authorization: `Bearer ${key}` }),
-      ...(body !== undefined && { "Content-Type": body instanceof Blob ? "text/csv" : "application/json" }),
+      ...(options.idempotencyKey && { "Idempotency-Key": options.idempotencyKey }),
+      ...(body !== undefined && !isForm && { "Content-Type": body instanceof Blob ? "text/csv" : "application/json" }),
     },
-    body: typeof body === "string" || body instanceof Blob ? body : JSON.stringify(body),
+    body: typeof body === "string" || body instanceof Blob || isForm ? body : JSON.stringify(body),
     signal: options.signal ? AbortSignal.any([timeout, options.signal]) : timeout,
   }).catch(() => {
     throw new ApiError("The server is not responding.");
@@ -93,6 +97,34 @@ export async function request<T>(
   options?: SendOptions,
 ): Promise<T> {
   return (await (await send(method, path, body, options)).json()) as T;
+}
+
+/** By path, the idempotency key of a request that may have created something without this page learning of it. */
+const unconfirmed = new Map<string, string>();
+
+/**
+ * A POST that can be repeated after a lost response, and then returns what the first has created. If the body has changed
+ * since, it creates another, or with a `conflictMessage` fails once.
+ */
+export async function createOnce<T>(
+  path: string,
+  body: object | string,
+  options: SendOptions & { conflictMessage?: string } = {},
+): Promise<T> {
+  // `randomUUID` needs HTTPS.
+  const idempotencyKey = unconfirmed.get(path) ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
+  unconfirmed.set(path, idempotencyKey);
+  try {
+    const created = await request<T>("POST", path, body, { ...options, idempotencyKey });
+    unconfirmed.delete(path);
+    return created;
+  } catch (error) {
+    const { code, status } = asApiError(error);
+    if (code !== "idempotency_conflict") throw error;
+    unconfirmed.delete(path);
+    if (options.conflictMessage) throw new ApiError(options.conflictMessage, status, [], code);
+    return createOnce(path, body, options);
+  }
 }
 
 export function download(content: Blob, name: string): void {

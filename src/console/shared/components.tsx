@@ -33,7 +33,12 @@ export function Problems({ problems }: { problems: Problem[] }): JSX.Element {
     <>
       {problems.map(({ path, message }) => (
         <p>
-          <code>{path}</code> {message}
+          {path && (
+            <>
+              <code>{path}</code>{" "}
+            </>
+          )}
+          {message}
         </p>
       ))}
     </>

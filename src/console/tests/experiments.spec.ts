@@ -122,6 +122,13 @@ test("a variable's dialog sets its default, and a call without optional values g
   expect(await expand(request, await stored(), values)).toBe("9 120");
 });
 
+/** The composition in a render's JSON, or in a batch's form. */
+async function templateOf(sent) {
+  if (!sent.url().endsWith("/batches")) return sent.postDataJSON();
+  const form = await new Response(sent.postDataBuffer(), { headers: await sent.allHeaders() }).formData();
+  return JSON.parse(form.get("render_request"));
+}
+
 test.describe(() => {
   test.use({ settings: { FRAMELANE__MEDIA__ALLOW_PRIVATE_NETWORKS: "true" }, provoked: /422/ });
 
@@ -139,7 +146,7 @@ test.describe(() => {
     const dialog = page.getByRole("dialog");
     async function submitted(path, control) {
       const [sent] = await Promise.all([page.waitForRequest(`**/v1/${path}`), control.click()]);
-      const { destination, webhook_url, metadata } = sent.postDataJSON().render_request ?? sent.postDataJSON();
+      const { destination, webhook_url, metadata } = await templateOf(sent);
       return { destination, webhook_url, metadata };
     }
     await open(page, request, { ...AD, ...delivery });
@@ -150,10 +157,10 @@ test.describe(() => {
 
     await dropRows(page, "price\n5");
     await button(page, "Start 1 render").waitFor();
-    expect(await submitted("projects", dialog.getByLabel("Deliver"))).toEqual(delivery);
+    expect(await submitted("batches", dialog.getByLabel("Deliver"))).toEqual(delivery);
     await expect(dialog).toContainText("Nothing was queued.");
-    await submitted("projects", dialog.getByLabel("Deliver"));
-    expect(await submitted("projects", button(page, "Start 1 render"))).toEqual({ metadata: { playground: "render" } });
+    await submitted("batches", dialog.getByLabel("Deliver"));
+    expect(await submitted("batches", button(page, "Start 1 render"))).toEqual({ metadata: { playground: "render" } });
   });
 });
 

@@ -79,7 +79,7 @@ for (const width of [1440, 390]) {
     await dropRows(page, [header, ...rows].join("\r\n"));
     await expect(page.getByRole("definition")).toHaveText(["16:9", "Inter", "#1040c0"]);
     await expect(grid).toContainText("3 of 3 rows, 1 with warnings");
-    await expect(grid.getByRole("button").first()).toContainText(/3\. Red mallow.*glyph/);
+    await expect(grid.getByRole("button").first()).toContainText(/Row 4: Red mallow.*glyph/);
     await review("proofs");
     const badProof = await proofOf("Red mallow");
     await grid.getByRole("button").first().click();

@@ -278,7 +278,7 @@ test("a template has a form, is saved and opened, and renders a CSV file", async
       .locator("[type=file]")
       .setInputFiles({ name: "rows.csv", mimeType: "text/csv", buffer: Buffer.from(`name;tint\n${rows}`) });
   await drop(`Ana;${MARKUP}`);
-  await expect(page.getByRole("dialog")).toContainText('row 2: unknown option "<img');
+  await expect(page.getByRole("dialog")).toContainText('Row 2, column “tint”: unknown option "<img');
   await page.getByRole("button", { name: "Close" }).click();
   await page.locator("[type=file]").setInputFiles("../../tests/fixtures/people.xlsx");
   await button(page, "Start 2 renders").waitFor();

@@ -94,8 +94,8 @@ test("a row renders its cells, then entered values of any length, and never an e
     await expect(page.getByLabel("Values from the form")).toContainText("A&BThe file overrides it in 1 row.");
     await button(page, "Start 2 renders").click();
     await expect(page.getByRole("listitem")).toHaveText([
-      `1. A&B default default own ${length}.mp4Download`,
-      `2. cell default default own ${length}.mp4Download`,
+      `Row 2: A&B default default own ${length}.mp4Download`,
+      `Row 3: cell default default own ${length}.mp4Download`,
     ]);
     await button(page, "Close").click();
   }
@@ -107,7 +107,7 @@ test("a proof opens its row at its time, and only an edit draws the proofs again
   await replace(page, { ...TEMPLATE, thumbnail_time: "{{ name|length / 10 }}" });
   await dropRows(page, "name\nAna\nRenée");
   await expect(grid(page)).toContainText("2 of 2 rows");
-  const card = grid(page).getByRole("button", { name: "1. Ana" });
+  const card = grid(page).getByRole("button", { name: "Row 2: Ana" });
   await card.click();
   await corner(page).toBe("1001");
   await expect(page.getByRole("slider")).toHaveValue("0.3");
@@ -160,12 +160,14 @@ test.describe(() => {
     await expect(page.getByRole("dialog").getByRole("status")).toContainText("not every row could be drawn");
     await expect(page.locator(".proof b")).toHaveCount(100);
     const labels = await page.locator(".proof b").allTextContents();
-    expect(labels.slice(0, 8).map(parseFloat)).toEqual([103, 11, 12, 13, 104, 1, 17, 2]);
-    expect(labels[4]).toBe(`104. ${MARKUP}`);
+    expect(labels.slice(0, 8).map((label) => parseFloat(label.slice("Row ".length)))).toEqual([
+      104, 12, 13, 14, 105, 2, 18, 3,
+    ]);
+    expect(labels[4]).toBe(`Row 105: ${MARKUP}`);
     await expect(page.locator(".proof").nth(1).getByTitle(MARKUP)).toHaveText("clamped and 1 more");
     await expect(grid(page).locator("summary")).toHaveText([/^1 row source/, /^4 rows clamped/, /^103 rows speech/]);
     await page.getByText("4 rows", { exact: true }).click();
-    await expect(page.getByText("y rows 11-13, 17")).toBeVisible();
+    await expect(page.getByText("y rows 12-14, 18")).toBeVisible();
     await expect(page.locator("#injected")).toHaveCount(0);
   });
 
@@ -208,7 +210,7 @@ test.describe(() => {
     await replace(page, TEMPLATE);
     await dropRows(page, "name\nAna\nBo\nRenée");
     await expect.poll(() => requested).toHaveLength(2);
-    await page.route("**/v1/batches?*", (route) => route.fulfill(rejection(429, "rate_limited")), { times: 1 });
+    await page.route("**/v1/batches", (route) => route.fulfill(rejection(429, "rate_limited")), { times: 1 });
     const cancelled = page.waitForEvent("requestfailed", (request) => request.url().endsWith("/preview"));
     await Promise.all([cancelled, button(page, "Start 3 renders").click()]);
     await expect(button(page, "Download ZIP")).toBeVisible();

@@ -1,7 +1,6 @@
 /** An edit reaches everything that it should: overlays, the whole selection, a batch and its files. */
 import { execSync } from "node:child_process";
 import { expect, test as unit } from "@playwright/test";
-import { inDialogTerms } from "../play/batches/advice";
 import { addEffect, addMotion } from "../play/commands/catalogue";
 import { withFile } from "../play/commands/files";
 import { repaired } from "../play/commands/overlays";
@@ -132,15 +131,6 @@ unit("music fades out once a shortened slideshow cuts it off", () => {
   expect(musicAfter(5, { duration: 12, fade_out_duration: 2 })).toMatchObject({ duration: 7, fade_out_duration: 2 });
 });
 
-unit("the batch dialog advises no option of the CLI", () => {
-  for (const advice of [
-    "; if a column is meant for a variable, give it that variable's name, or map it with columns (--column in the CLI)",
-    "; columns or --column can map one of `a`, `b`",
-    ", which columns or --column can map",
-  ])
-    expect(inDialogTerms({ message: `no x${advice}` }).message).toBe("no x; choose each column's variable above");
-});
-
 test("a cover hides the same frames after a typed speed", async ({ page, request, browserCopy }) => {
   const path = test.info().outputPath("secret.mp4");
   const secret = "drawbox=color=red:t=fill:enable='between(n,10,19)'";
@@ -210,7 +200,8 @@ test("a batch gets a saved brand only on request, and names its files", async ({
   const shown = page.getByRole("region", { name: "Shown values" });
   await expect(shown.getByRole("checkbox")).toHaveCount(1);
   await expect(shown.getByLabel("Use Brand")).not.toBeChecked();
-  await button(shown, "Use all").click();
+  await expect(shown.getByRole("button")).toHaveCount(0);
+  await shown.getByLabel("Use Brand").click();
   await expect(shown.getByLabel("Use Brand")).toBeChecked();
   await button(page, "Start 3 renders").click();
   await button(page, "Download ZIP").waitFor();

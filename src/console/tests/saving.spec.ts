@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { expect } from "@playwright/test";
-import { readSheet } from "../play/batches/sheet";
 import {
   MARKUP,
   audit,
@@ -90,26 +89,6 @@ test("saving writes the form's valid values, and opening restores them", async (
   await corner(page).toBe("0011");
 });
 
-test("media cells are located in every dialect of CSV", async () => {
-  const variables = {
-    name: { type: "text" },
-    shots: { type: "list", fields: { photo: { type: "url", aliases: ["image"] } } },
-  };
-  const cases = [
-    ["utf8", 'name,Photo *\n"a, ""b""\nc",é.jpg@\n\n'],
-    ["latin1", 'Export\r\nname;shots.1.photo\r\nRenée;"é.jpg@"\r\n'],
-    ["utf16le", "\uFEFFimage\tname\ré.jpg@\té.jpg"],
-    ["utf8", "\uFEFFsep=|\nname|shots.photo\n| é.jpg @"],
-  ];
-  for (const [encoding, marked] of cases) {
-    const sheet = await readSheet(new File([Buffer.from(marked.replace("@", ""), encoding)], "rows.csv"), variables);
-    const cells = sheet.rows.map((row) => row[sheet.types.indexOf("url")]);
-    expect(cells, marked).toMatchObject([{ text: "é.jpg" }]);
-    const copy = Buffer.from(await sheet.withInserted([{ at: cells[0].end, text: "@" }]).arrayBuffer());
-    expect(copy.toString(encoding === "latin1" ? encoding : "utf8")).toBe(marked.replace("\uFEFF", ""));
-  }
-});
-
 test("a CSV file is matched with its photos, and asks for those that are missing", async ({ page, request }) => {
   const variables = { name: { type: "text" }, photo: { type: "url" } };
   const rows = 'name;Photo\r\nb.svg;"C:\\My photos\\CAFÉ 1.svg"\r\nBo; shots/b.svg\r\nCy;café 1';
@@ -141,7 +120,7 @@ test("a table with a row per item fills a list, or is grouped into a batch", asy
   await page.goto("/play");
   await replace(page, { ...title(), duration: 0.2, variables: { days: { type: "list", fields } }, elements: [image] });
   await pick(page, "Import CSV into Days", file("days.csv", "price\n1\nmuch"));
-  await expect(form(page).getByRole("alert")).toContainText('row 3: "much" is not a number');
+  await expect(form(page).getByRole("alert")).toContainText('Row 3, column “price”: "much" is not a number');
   await pick(page, "Import CSV into Days", [file("days.csv", "Close;Photo\n81,2;A.svg\n7;"), square("a.svg", "blue")]);
   await expect(form(page).getByLabel("Price")).toHaveCount(2);
   await expect(form(page).getByLabel("Price").first()).toHaveValue("81.2");

@@ -32,7 +32,7 @@ test("a form that is filled in completely becomes one row, labelled by file name
   await page.getByLabel("Say").last().fill(say);
   await dropRows(page, await downloadRows(page));
   await page.getByRole("button", { name: "Start 1 render" }).click();
-  await expect(page.getByRole("listitem")).toHaveText(/^1\. for José\.mp4Download.*copies have the same time/);
+  await expect(page.getByRole("listitem")).toHaveText(/^Row 2: for José\.mp4Download.*copies have the same time/);
   const id = await page.getByText(/^batch_\w+$/).textContent();
   const { data } = await (await request.get(`/v1/batches/${id}/rows`)).json();
   expect(data[0].values).toEqual({ name: "José", tint: "#0000ff", face, lines: [{ say: "Hi" }, { say }] });
@@ -45,7 +45,7 @@ test("duplicate file names are numbered on request", async ({ page }) => {
   await dropRows(page, Buffer.from("name\nAna\nAna"));
   await page.getByRole("button", { name: "Number duplicate file names" }).click();
   await page.getByRole("button", { name: "Start 2 renders" }).click();
-  await expect(page.getByRole("listitem")).toHaveText(["1. Ana.mp4Download", "2. Ana-2.mp4Download"]);
+  await expect(page.getByRole("listitem")).toHaveText(["Row 2: Ana.mp4Download", "Row 3: Ana-2.mp4Download"]);
 });
 
 test("an emptied field means its default, not its example", async ({ page }) => {

@@ -1,64 +1,65 @@
 /** Validates a CSV file, shows its proofs and starts its batch. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import {
-  type ApiError,
-  type Batch,
-  type BatchDryRun,
-  type BatchDryRunRow,
-  type Problem,
-  asApiError,
-} from "../../shared/api";
+import { type ApiError, type BatchDryRun, type BatchDryRunRow, type Problem, asApiError } from "../../shared/api";
 import { Alert, Dialog, Problems } from "../../shared/components";
 import { plural } from "../../shared/format";
 import { useAction } from "../../shared/hooks";
-import { type Composition, isAudio, steps, valueAt } from "../document/composition";
+import { isAudio } from "../document/composition";
 import { listOf } from "../document/labels";
 import { deliveryFields, undelivered } from "../document/requests";
 import { without } from "../document/values";
-import { tasks } from "../state/ui";
+import { onProgress, task, tasks, uploading } from "../state/ui";
 import { NamedValue } from "../widgets/value";
 import { Warnings } from "../widgets/warnings";
-import { inDialogTerms } from "./advice";
-import { Columns } from "./columns";
+import { allInFileTerms, isMediaCell } from "./advice";
+import { Columns, Grouping, HeaderRow } from "./columns";
 import { Grid } from "./grid";
+import { type Choices, NO_CHOICES, filledBy } from "./mapping";
 import { Matches } from "./matches";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
-import { FormulaFields, type RowFormulas, queryOf } from "./row-formulas";
-import { type BatchInput, type Mapping, type Rows, postBatch, withFileNames } from "./rows";
+import { FormulaFields } from "./row-formulas";
+import { type BatchInput, type Rows, rowNumber } from "./rows";
 import { Running } from "./running";
 import { ShownValues, unfilledExamples } from "./shown-values";
+import {
+  type BatchOptions,
+  type Reading,
+  UNREAD,
+  requiredCells,
+  startBatch,
+  validate,
+  withoutTrials,
+} from "./validation";
 import "./batch.css";
 
-interface Validation {
+/** The reading is the latest one, also while the file is validated again. */
+interface DryRun extends Reading {
   checked?: BatchDryRun;
   error?: ApiError;
 }
 
-/** The dry run. An equal template with equal values keeps it, and so its proofs. */
-function useDryRun(input: BatchInput, options: string): Validation {
-  const key = JSON.stringify([input.template, input.shared, options]);
-  const [state, setState] = useState<Validation & { key?: string; rows?: Rows }>({});
+/** An equal template with equal values keeps its dry run, and so its proofs. Another `attempt` repeats it. */
+function useDryRun(input: BatchInput, options: BatchOptions, attempt: number): DryRun {
+  const { rows } = input;
+  const key = JSON.stringify([input.template, input.shared, options, attempt]);
+  const [state, setState] = useState<DryRun & { key?: string; rows?: Rows }>(UNREAD);
+  const known = { header: state.header, media: state.media };
   useEffect(() => {
     let isStale = false;
-    postBatch<BatchDryRun>(input, `${options}&dry_run=true&include_rows=true`).then(
-      (checked) => isStale || setState({ key, rows: input.rows, checked }),
-      (error: unknown) => isStale || setState({ key, rows: input.rows, error: asApiError(error) }),
-    );
+    task(async () => {
+      const result = await validate(input, options, known, onProgress).catch((error: unknown) => ({
+        ...known,
+        error: asApiError(error),
+      }));
+      if (!isStale) setState({ ...result, key, rows });
+    });
     return () => {
       isStale = true;
     };
-  }, [key, input.rows]);
-  return state.key === key && state.rows === input.rows ? state : {};
-}
-
-/** Whether a path such as `rows[0].shots[1].photo` is that of a `url` variable or field. */
-function isMediaCell({ variables }: Composition, path: string): boolean {
-  const location = steps(path)
-    .slice(2)
-    .map((step) => (typeof step === "number" ? "fields" : step));
-  return valueAt(variables, [...location, "type"]) === "url";
+  }, [key, rows]);
+  return state.key === key && state.rows === rows ? state : known;
 }
 
 function statusOf(checked: BatchDryRun | undefined, proofs: Proof[]): string {
@@ -78,63 +79,62 @@ interface BatchProps {
   onOpen: (proof: Proof) => void;
   /** Adds media that the cells name. */
   onFiles: (files: File[]) => void;
-  onMap: (mapping: Mapping) => void;
   onClose: () => void;
   /** The progress or failure of `onFiles`. */
   children: ComponentChildren;
 }
 
 /** For one file: another needs another `key`. */
-export function BatchDialog({
-  input,
-  isHidden,
-  onOpen,
-  onFiles,
-  onMap,
-  onClose,
-  children,
-}: BatchProps): JSX.Element | null {
+export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, children }: BatchProps): JSX.Element | null {
   const { template, rows } = input;
   const [id, setId] = useState("");
-  const [numbersDuplicates, setNumbersDuplicates] = useState(false);
-  const [groupBy, setGroupBy] = useState("");
-  const [formulas, setFormulas] = useState<RowFormulas>({ where: "", columns: {} });
-  const [skipsInvalid, setSkipsInvalid] = useState(false);
+  const [options, setOptions] = useState<BatchOptions>(NO_CHOICES);
+  const [attempt, setAttempt] = useState(0);
   const [visited, setVisited] = useState<number>();
   const [delivers, setDelivers] = useState(false);
   const action = useAction();
-  const named = withFileNames(input);
-  const submitted = delivers ? named : { ...named, template: undelivered(named.template, "render") };
-  const options =
-    (numbersDuplicates || named !== input ? "&number_duplicates=true" : "") +
-    (skipsInvalid ? "&skip_invalid=true" : "") +
-    (groupBy && `&group_by=${encodeURIComponent(groupBy)}`) +
-    queryOf(formulas);
-  const { checked, error } = useDryRun(submitted, options);
+  const submitted = delivers ? input : { ...input, template: undelivered(template, "render") };
+  const { checked, error, header, media } = useDryRun(submitted, options, attempt);
+  const filled = filledBy(header, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
-  const proofs = useProofs(input, checked, hasProofs && !isHidden && !action.isBusy && !id);
+  const proofs = useProofs(withoutTrials(input, filled), checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
-  const violations = checked?.violations.map(inDialogTerms) ?? [];
+  const source = { template, header, choices: options };
+  const violations = checked?.violations ?? [];
   const failures = violations.filter(({ severity }) => severity === "error");
-  const computed = Object.keys(formulas.columns).filter((name) => formulas.columns[name]?.trim());
-  const examples = unfilledExamples(input, computed);
-  // The server's advice for a local path is meant for API clients.
-  const lacksFile = ({ path }: Problem): boolean => rows.missing.length > 0 && isMediaCell(template, path ?? "");
-  const errors = failures.filter((problem) => !lacksFile(problem));
-  const unmatched = failures
-    .filter(lacksFile)
-    .map((problem) => ({ ...problem, message: "needs a URL or an added file" }));
-  const hasList = Object.values(template.variables ?? {}).some((variable) => variable?.type === "list");
-  const metadata = new URLSearchParams({ metadata: JSON.stringify({ file: rows.file.name }) }).toString();
-  // The proofs list their warnings with the rows, and a running batch has its own.
-  const proved = new Set(proofs.all.flatMap(({ findings = [] }) => findings.map(({ code }) => code)));
-  const warnings = violations.filter(({ severity, code }) => severity !== "error" && !proved.has(code));
-  const start = (): void =>
-    action.run(async () => setId((await postBatch<Batch>(submitted, `${options}&${metadata}`)).id));
+  const examples = header ? unfilledExamples(input, filled) : {};
+  const required = requiredCells(template, filled);
+  const lacksFile = ({ code, path }: Problem): boolean =>
+    media.missing.length > 0 && code !== "required" && isMediaCell(template, path ?? "");
+  const errors = allInFileTerms(
+    failures.filter((problem) => !lacksFile(problem)),
+    source,
+  );
+  const unmatched = allInFileTerms(failures.filter(lacksFile), source);
+  // The proofs list their warnings with the rows, the status counts the skipped ones, and a running batch has its own.
+  const reported = new Set([
+    "rows_skipped",
+    ...proofs.all.flatMap(({ findings = [] }) => findings.map(({ code }) => code)),
+  ]);
+  const warnings = violations.filter(({ severity, code }) => severity !== "error" && !reported.has(code));
+  const change = (changes: Partial<BatchOptions>): void => setOptions({ ...options, ...changes });
+  // The names in an expression must not move the header.
+  const changeFormulas = (changes: Partial<Choices>): void =>
+    change({ headerRow: options.headerRow ?? header?.file_row, ...changes });
+  const columns = header && {
+    ...source,
+    header,
+    isStale: header.file_row !== (options.headerRow ?? header.file_row),
+    onChange: change,
+  };
+  const mayHaveStarted = action.error && (action.error.status === 0 || action.error.status >= 500);
+  const start = (): void => action.run(async () => setId((await startBatch(submitted, options, { header, media })).id));
   function open(proof: Proof): void {
     if (action.isBusy) return;
     setVisited(proof.row);
-    onOpen(proof);
+    // The form's value must not show in place of a blank cell.
+    const blanks = Object.fromEntries(required.map((name) => [name, null]));
+    onOpen({ ...proof, values: { ...blanks, ...proof.values } });
   }
   return (
     <Dialog
@@ -151,30 +151,31 @@ export function BatchDialog({
     >
       {children}
       <Alert error={error ?? action.error} />
+      {mayHaveStarted && <p class="muted">Click Start again. If the batch has started, you get that one.</p>}
+      {error && <button onClick={() => setAttempt(attempt + 1)}>Validate again</button>}
       {id ? (
-        <Running id={id} template={template} />
+        <Running id={id} source={source} />
       ) : (
         <div class="stack review">
-          {!error && !action.error && <p role="status">{statusOf(checked, proofs.all)}</p>}
-          {hasList && !rows.columns.some((column) => /\.\d+\./.test(column)) && (
-            <label class="row">
-              One video for each
-              <select value={groupBy} onChange={(event) => setGroupBy(event.currentTarget.value)}>
-                <option value="">row</option>
-                {rows.columns.map((column) => (
-                  <option value={column}>value of {column}</option>
-                ))}
-              </select>
-            </label>
+          {!error && !action.error && !uploading.value && <p role="status">{statusOf(checked, proofs.all)}</p>}
+          {columns && (
+            <>
+              <HeaderRow {...columns} />
+              <Grouping {...columns} />
+              <Columns key={columns.header.file_row} {...columns} />
+            </>
           )}
-          <Columns input={input} onMap={onMap} />
-          <FormulaFields template={template} isGrouped={!!groupBy} formulas={formulas} onChange={setFormulas} />
-          {(skipsInvalid || checked?.summary) && (
+          <FormulaFields template={template} choices={options} onChange={changeFormulas} />
+          {(options.skipsInvalid || checked?.summary) && (
             <label class="row">
-              <input type="checkbox" checked={skipsInvalid} onChange={() => setSkipsInvalid(!skipsInvalid)} />
+              <input
+                type="checkbox"
+                checked={!!options.skipsInvalid}
+                onChange={() => change({ skipsInvalid: !options.skipsInvalid })}
+              />
               Skip invalid rows
-              {/* The second sentence names the API's option. */}
-              <span class="muted">{checked?.summary?.split(". ")[0]}</span>
+              {/* The rest names the API's codes and option. */}
+              <span class="muted">{checked?.summary?.split(" (")[0]}</span>
             </label>
           )}
           {deliveryFields(template).length > 0 && (
@@ -184,8 +185,8 @@ export function BatchDialog({
               <span class="muted">Otherwise the batch leaves out the design's {listOf(deliveryFields(template))}.</span>
             </label>
           )}
-          <Warnings warnings={warnings} />
-          <Matches rows={rows} onFiles={onFiles} />
+          <Warnings warnings={allInFileTerms(warnings, source)} />
+          <Matches table={rows.file} media={media} onFiles={onFiles} />
           {unmatched.length > 0 && (
             <details class="group">
               <summary>Cells without a file</summary>
@@ -197,31 +198,35 @@ export function BatchDialog({
               <Problems problems={errors} />
             </div>
           )}
-          {!!template.output_filename && !numbersDuplicates && errors.some(({ code }) => code === "conflict") && (
-            <button onClick={() => setNumbersDuplicates(true)}>Number duplicate file names</button>
-          )}
+          {!!template.output_filename &&
+            !options.numbersDuplicates &&
+            errors.some(({ code }) => code === "conflict") && (
+              <button onClick={() => change({ numbersDuplicates: true })}>Number duplicate file names</button>
+            )}
           <ShownValues input={input} examples={examples} />
           <SharedValues
             input={{ ...input, shared: without(input.shared, Object.keys(examples)) }}
             rows={checked?.rows ?? []}
+            required={required}
           />
           {hasProofs && (
-            <Grid
-              template={template}
-              proofs={proofs}
-              extremes={checked.extremes ?? []}
-              visited={visited}
-              onOpen={open}
-            />
+            <Grid source={source} proofs={proofs} extremes={checked.extremes ?? []} visited={visited} onOpen={open} />
           )}
-          {rows.samples.length > 0 && <small class="muted">From the examples: {rows.samples.join(", ")}</small>}
+          {media.samples.length > 0 && <small class="muted">From the examples: {media.samples.join(", ")}</small>}
         </div>
       )}
     </Dialog>
   );
 }
 
-function SharedValues({ input, rows }: { input: BatchInput; rows: BatchDryRunRow[] }): JSX.Element | null {
+interface SharedValuesProps {
+  input: BatchInput;
+  rows: BatchDryRunRow[];
+  /** The variables for which each row needs a cell. */
+  required: string[];
+}
+
+function SharedValues({ input, rows, required }: SharedValuesProps): JSX.Element | null {
   const entries = Object.entries(input.shared);
   if (!entries.length) return null;
   return (
@@ -233,7 +238,11 @@ function SharedValues({ input, rows }: { input: BatchInput; rows: BatchDryRunRow
           return (
             <div>
               <NamedValue name={name} variable={input.template.variables?.[name]} value={entered} />
-              {overrides > 0 && <dd class="warn">The file overrides it in {plural(overrides, "row")}.</dd>}
+              {required.includes(name) ? (
+                <dd class="warn">Not used: each row needs its own.</dd>
+              ) : (
+                overrides > 0 && <dd class="warn">The file overrides it in {plural(overrides, "row")}.</dd>
+              )}
             </div>
           );
         })}
@@ -243,7 +252,7 @@ function SharedValues({ input, rows }: { input: BatchInput; rows: BatchDryRunRow
 }
 
 interface OpenedRowProps {
-  row: number;
+  row: Proof;
   file: File;
   onBack: () => void;
   onClose: () => void;
@@ -256,7 +265,7 @@ export function OpenedRow({ row, file, onBack, onClose }: OpenedRowProps): JSX.E
   return (
     <div class="notice row">
       <span class="grow">
-        <b>Row {row}</b> of {file.name}
+        <b>Row {rowNumber(row)}</b> of {file.name}
       </span>
       <button ref={back} onClick={onBack}>
         Back to proofs

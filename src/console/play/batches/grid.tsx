@@ -4,11 +4,11 @@ import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { BatchExtreme } from "../../shared/api";
 import { Progress } from "../../shared/components";
 import { duration, plural } from "../../shared/format";
-import type { Composition } from "../document/composition";
 import { Group, groupBy } from "../widgets/warnings";
+import { type Source, inFileTerms, placeOf } from "./advice";
 import type { Proofs } from "./proofs";
 import { type Proof, SEVERITIES, ranked, severityOf } from "./ranking";
-import { firstText } from "./rows";
+import { firstText, rowNumber } from "./rows";
 
 const MAX_CARDS = 100;
 /** In a short file, a row is the extreme of most columns. */
@@ -16,7 +16,7 @@ const MAX_EXTREMES = 3;
 const TONES = { failure: "bad", warning: "warn", note: "muted" };
 
 interface GridProps {
-  template: Composition;
+  source: Source;
   proofs: Proofs;
   extremes: BatchExtreme[];
   /** The row that was opened last. Its card gets the focus. */
@@ -24,7 +24,7 @@ interface GridProps {
   onOpen: (proof: Proof) => void;
 }
 
-export function Grid({ template, proofs, extremes, visited, onOpen }: GridProps): JSX.Element {
+export function Grid({ source, proofs, extremes, visited, onOpen }: GridProps): JSX.Element {
   const { all, isDrawing, retry } = proofs;
   const finished = all.filter(({ findings }) => findings).length;
   const failed = all.filter((proof) => severityOf(proof) === "failure").length;
@@ -48,14 +48,15 @@ export function Grid({ template, proofs, extremes, visited, onOpen }: GridProps)
         {isDrawing && <Progress fraction={finished / all.length} />}
         {retry && <button onClick={retry}>Retry proofs</button>}
       </div>
-      <Summary proofs={all} />
+      <Summary proofs={all} source={source} />
       <div class="cards" ref={cards} style={{ "--ratio": ratioOf(all.find(({ video }) => video)) }}>
         {shown.map((proof) => (
           <Card
             key={proof.row}
             proof={proof}
+            source={source}
             general={general}
-            label={firstText(template, proof.values)}
+            label={firstText(source.template, proof.values)}
             extremes={extremes.filter(({ row }) => row === proof.row)}
             onOpen={() => onOpen(proof)}
           />
@@ -80,8 +81,10 @@ function asRanges(rows: Set<number>): string {
   return firsts.map((first, index) => (first === lasts[index] ? first : `${first}-${lasts[index]}`)).join(", ");
 }
 
-function Summary({ proofs }: { proofs: Proof[] }): JSX.Element | null {
-  const findings = proofs.flatMap(({ row, findings = [] }) => findings.map((finding) => ({ ...finding, row })));
+function Summary({ proofs, source }: { proofs: Proof[]; source: Source }): JSX.Element | null {
+  const findings = proofs.flatMap(
+    (proof) => proof.findings?.map((finding) => ({ ...finding, row: rowNumber(proof) })) ?? [],
+  );
   if (!findings.length) return null;
   const groups = groupBy(findings, ({ severity, code }) => severity + code);
   groups.sort(([one], [other]) => SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity));
@@ -92,12 +95,13 @@ function Summary({ proofs }: { proofs: Proof[] }): JSX.Element | null {
         <Group
           key={group[0].severity + group[0].code}
           count={plural(rowsOf(group).size, "row")}
-          first={group[0]}
+          first={inFileTerms(group[0], source)}
           tone={TONES[group[0].severity]}
         >
           {groupBy(group, ({ path }) => path).map((atPath) => (
             <p>
-              <code>{atPath[0].path}</code> {rowsOf(atPath).size === 1 ? "row" : "rows"} {asRanges(rowsOf(atPath))}
+              {placeOf(atPath[0], source) || <code>{atPath[0].path}</code>} {rowsOf(atPath).size === 1 ? "row" : "rows"}{" "}
+              {asRanges(rowsOf(atPath))}
             </p>
           ))}
         </Group>
@@ -108,6 +112,7 @@ function Summary({ proofs }: { proofs: Proof[] }): JSX.Element | null {
 
 interface CardProps {
   proof: Proof;
+  source: Source;
   /** The warnings that every row has. Only the summary shows them. */
   general: string[];
   label: string;
@@ -115,11 +120,13 @@ interface CardProps {
   onOpen: () => void;
 }
 
-function Card({ proof, general, label, extremes, onOpen }: CardProps): JSX.Element {
+function Card({ proof, source, general, label, extremes, onOpen }: CardProps): JSX.Element {
   const { row, image, video, findings = [] } = proof;
   const url = useMemo(() => image && URL.createObjectURL(image), [image]);
   useEffect(() => () => URL.revokeObjectURL(url ?? ""), [url]);
-  const problems = findings.filter(({ severity, code }) => severity !== "note" && !general.includes(code));
+  const problems = findings
+    .filter(({ severity, code }) => severity !== "note" && !general.includes(code))
+    .map((finding) => inFileTerms(finding, source));
   const reasons = extremes.map(({ kind, column, size }) => `${kind} ${column}: ${size}`);
   return (
     <button class="proof" data-row={row} data-severity={severityOf(proof)} onClick={onOpen}>
@@ -130,7 +137,7 @@ function Card({ proof, general, label, extremes, onOpen }: CardProps): JSX.Eleme
       )}
       <span class="row">
         <b class="grow clipped" title={label}>
-          {row}. <bdi>{label}</bdi>
+          Row {rowNumber(proof)}: <bdi>{label}</bdi>
         </b>
         {video && <span class="muted">{duration(video.duration * 1000)}</span>}
       </span>

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { plural } from "../../shared/format";
 import { browse } from "../widgets/media";
-import type { Rows } from "./rows";
+import type { Media } from "./rows";
 
 const MAX_NAMES = 10;
 
@@ -11,14 +11,20 @@ function listed(names: string[]): string {
   return names.slice(0, MAX_NAMES).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }
 
-export function Matches({ rows, onFiles }: { rows: Rows; onFiles: (files: File[]) => void }): JSX.Element {
-  const { original, missing, unused, ambiguous } = rows;
+interface MatchesProps {
+  table: File;
+  media: Media;
+  onFiles: (files: File[]) => void;
+}
+
+export function Matches({ table, media, onFiles }: MatchesProps): JSX.Element {
+  const { missing, unused, ambiguous } = media;
   return (
     <>
       {missing.length > 0 && (
         <div class="notice bad row">
           <span>
-            {original.name} names {plural(missing.length, "file")} that you have not added: {listed(missing)}.
+            {table.name} names {plural(missing.length, "file")} that you have not added: {listed(missing)}.
           </span>
           <button onClick={() => browse({ multiple: true }, onFiles)}>Add the files…</button>
         </div>

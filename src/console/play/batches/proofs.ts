@@ -60,6 +60,7 @@ function undrawn(checked: BatchDryRun | undefined): Proof[] {
     const findings = invalid.get(row.row)?.map((error): Finding => ({
       ...error,
       path: error.path.replace(/^rows\[\d+\]/, "values"),
+      message: error.message.replace(/^file row \d+: /, ""),
       severity: "failure",
     }));
     return findings ? { ...row, findings } : row;

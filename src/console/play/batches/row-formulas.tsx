@@ -2,35 +2,19 @@
 import type { JSX } from "preact";
 import type { Composition } from "../document/composition";
 import { wordsOf } from "../document/labels";
-
-export interface RowFormulas {
-  where: string;
-  /** By variable or list field. */
-  columns: Record<string, string>;
-}
-
-/** The parameters of a batch, each with a leading `&`. */
-export function queryOf({ where, columns }: RowFormulas): string {
-  const computed = Object.entries(columns).filter(([, text]) => text.trim());
-  const parameters = computed.map(([name, text]) => `&column=${encodeURIComponent(`${name}=${text}`)}`);
-  return parameters.join("") + (where.trim() && `&where=${encodeURIComponent(where)}`);
-}
+import { type Choices, targetsOf } from "./mapping";
 
 interface FormulaFieldsProps {
   template: Composition;
-  /** Whether each row adds an item to the lists. Otherwise a formula fills the first item. */
-  isGrouped: boolean;
-  formulas: RowFormulas;
-  onChange: (formulas: RowFormulas) => void;
+  choices: Choices;
+  onChange: (changes: Partial<Choices>) => void;
 }
 
 /** A field applies when it loses the focus, or on Enter, because each change validates the whole file. */
-export function FormulaFields({ template, isGrouped, formulas, onChange }: FormulaFieldsProps): JSX.Element {
-  const names = Object.entries(template.variables ?? {}).flatMap(([name, variable]) =>
-    variable?.fields ? Object.keys(variable.fields).map((field) => `${name}${isGrouped ? "" : ".1"}.${field}`) : name,
-  );
-  const setColumn = (name: string, text: string): void =>
-    onChange({ ...formulas, columns: { ...formulas.columns, [name]: text } });
+export function FormulaFields({ template, choices, onChange }: FormulaFieldsProps): JSX.Element {
+  const { where, formulas } = choices;
+  const names = targetsOf(template, choices, Object.keys(formulas));
+  const setColumn = (name: string, text: string): void => onChange({ formulas: { ...formulas, [name]: text } });
   return (
     <div class="row-formulas">
       <label>
@@ -38,11 +22,11 @@ export function FormulaFields({ template, isGrouped, formulas, onChange }: Formu
         <input
           placeholder='status == "Active"'
           spellcheck={false}
-          defaultValue={formulas.where}
-          onChange={(event) => onChange({ ...formulas, where: event.currentTarget.value })}
+          defaultValue={where}
+          onChange={(event) => onChange({ where: event.currentTarget.value })}
         />
       </label>
-      {Object.entries(formulas.columns).map(([name, text]) => (
+      {Object.entries(formulas).map(([name, text]) => (
         <label key={name}>
           Formula for {wordsOf(name)}
           <input
@@ -56,7 +40,7 @@ export function FormulaFields({ template, isGrouped, formulas, onChange }: Formu
       <select aria-label="Compute a variable" value="" onChange={(event) => setColumn(event.currentTarget.value, "")}>
         <option value="">Compute a variable…</option>
         {names
-          .filter((name) => !Object.hasOwn(formulas.columns, name))
+          .filter((name) => !Object.hasOwn(formulas, name))
           .map((name) => (
             <option key={name} value={name}>
               {wordsOf(name)}

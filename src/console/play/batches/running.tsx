@@ -5,6 +5,7 @@ import {
   type BatchRow,
   type BatchRowList,
   type Download,
+  type Problem,
   download,
   isActive,
   reachableUrl,
@@ -15,7 +16,8 @@ import { Alert, Badge, Progress, RowCounts, Thumbnail } from "../../shared/compo
 import { useAction, usePoll } from "../../shared/hooks";
 import type { Composition } from "../document/composition";
 import { Warnings } from "../widgets/warnings";
-import { firstText } from "./rows";
+import { type Source, UNKNOWN_SOURCE, inFileTerms } from "./advice";
+import { firstText, rowNumber } from "./rows";
 
 /** The output's file name. Until there is one, or if it is only the render's ID, the row's first text. */
 function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, template?: Composition): string {
@@ -23,13 +25,13 @@ function labelOf({ values, render }: Pick<BatchRow, "values" | "render">, templa
   return render?.output && template.output_filename ? render.output.filename : firstText(template, values);
 }
 
-export function Running({ id, template }: { id: string; template: Composition }): JSX.Element {
+export function Running({ id, source }: { id: string; source: Source }): JSX.Element {
   const { data: batch, error, reload } = usePoll<Batch>(`v1/batches/${id}`, (batch) => !isActive(batch.status), 1000);
   return (
     <>
       {batch && <BatchStatus batch={batch} onChange={reload} />}
       <Alert error={error} />
-      <BatchRows id={id} template={template} />
+      <BatchRows id={id} source={source} />
       <p class="muted">
         <code>{id}</code> {isActive(batch?.status) ? "continues" : "stays"} under Recent if you close this.
       </p>
@@ -72,7 +74,8 @@ export function BatchStatus({ batch, onChange }: { batch: Batch; onChange: () =>
   );
 }
 
-export function BatchRows({ id, template }: { id: string; template?: Composition }): JSX.Element {
+export function BatchRows({ id, source }: { id: string; source?: Source }): JSX.Element {
+  const restated = (problem: Problem): Problem => inFileTerms(problem, source ?? UNKNOWN_SOURCE);
   const page = usePoll<BatchRowList>(
     `v1/batches/${id}/rows?limit=100`,
     ({ data }) => data.every((row) => !isActive(row.status)),
@@ -81,11 +84,11 @@ export function BatchRows({ id, template }: { id: string; template?: Composition
   return (
     <>
       <ul class="batch-rows">
-        {page.data?.data.map(({ row, status, values, errors, render }) => (
+        {page.data?.data.map(({ row, file_row, status, values, errors, render }) => (
           <li class="row" key={row}>
             <Thumbnail output={render?.output} />
             <span class="grow clipped">
-              {row}. {labelOf({ values, render }, template)}
+              Row {rowNumber({ row, file_row })}: {labelOf({ values, render }, source?.template)}
             </span>
             {render?.output?.url ? (
               <a href={reachableUrl(render.output.url)} download>
@@ -94,8 +97,8 @@ export function BatchRows({ id, template }: { id: string; template?: Composition
             ) : (
               <Badge state={status} />
             )}
-            <Alert error={render?.error ?? errors?.[0]} />
-            <Warnings warnings={render?.warnings ?? []} />
+            <Alert error={render?.error ?? (errors?.[0] && restated(errors[0]))} />
+            <Warnings warnings={render?.warnings.map(restated) ?? []} />
           </li>
         ))}
       </ul>

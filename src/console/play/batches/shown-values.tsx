@@ -9,16 +9,14 @@ import { run } from "../state/dispatch";
 import * as store from "../state/store";
 import { NamedValue } from "../widgets/value";
 import type { BatchInput } from "./rows";
-import { filledBy } from "./sheet";
 
 function isEqual(one: unknown, other: unknown): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-/** The examples that differ from what a row would get. `computed` names the variables that formulas fill. */
-export function unfilledExamples({ template, rows }: BatchInput, computed: string[]): Values {
+/** The examples that differ from what a row would get. `filled` names the variables that the file fills. */
+export function unfilledExamples({ template }: BatchInput, filled: string[]): Values {
   const variables = template.variables ?? {};
-  const filled = filledBy([...rows.columns, ...computed], variables);
   const typed = store.typed.value;
   const examples = Object.entries(variables).flatMap(([name, variable]) => {
     const example = variable?.example ?? undefined;
@@ -34,22 +32,16 @@ export function ShownValues({ input, examples }: { input: BatchInput; examples: 
   const names = Object.keys(examples);
   if (!names.length) return null;
   const isUsed = (name: string): boolean => Object.hasOwn(store.typed.value, name);
-  function enter(change: (entered: Values) => Values): void {
-    run(changeValues(change));
-    showBatch(input.rows);
-  }
   function toggle(name: string): void {
     const wasUsed = isUsed(name);
-    enter((entered) => (wasUsed ? without(entered, [name]) : { ...entered, [name]: examples[name] }));
+    run(changeValues((entered) => (wasUsed ? without(entered, [name]) : { ...entered, [name]: examples[name] })));
+    showBatch(input.rows);
   }
   return (
     <section class="shared shown" aria-label="Shown values">
       <div class="row">
         <h3>Shown values that no column fills</h3>
-        <span class="muted grow">The rows get only those that you tick.</span>
-        <button disabled={names.every(isUsed)} onClick={() => enter((entered) => ({ ...entered, ...examples }))}>
-          Use all
-        </button>
+        <span class="muted grow">They may be samples. Tick those that are true for every row.</span>
       </div>
       <div class="row">
         {names.map((name) => (

@@ -3,7 +3,6 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Alert, Dialog } from "../../shared/components";
 import { useAction } from "../../shared/hooks";
-import { decode } from "../batches/sheet";
 import { asText } from "../document/composition";
 import { enteredAt, setValue } from "../inspector/variables";
 import { run } from "../state/dispatch";
@@ -11,6 +10,7 @@ import { shownAt } from "../state/shown";
 import { contentOf, sourceOf } from "../state/sources";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
+import { decode } from "../widgets/decode";
 import { uploadForDocument } from "../widgets/media";
 
 export function CueEditor({ path }: { path: string }): JSX.Element {

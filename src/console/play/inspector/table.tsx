@@ -5,7 +5,8 @@ import type { Problem } from "../../shared/api";
 import { Alert } from "../../shared/components";
 import { useAction } from "../../shared/hooks";
 import { Matches } from "../batches/matches";
-import { type Rows, isCsv, itemsOf, withMedia } from "../batches/rows";
+import { type Media, converted, isCsv } from "../batches/rows";
+import { itemsOf } from "../batches/validation";
 import { type Variable, asText, parse } from "../document/composition";
 import { wordsOf } from "../document/labels";
 import * as store from "../state/store";
@@ -30,6 +31,14 @@ function locale(): string | undefined {
   return tag && !tag.includes("{{") ? tag : undefined;
 }
 
+interface Imported {
+  table: File;
+  /** All that were chosen. */
+  files: File[];
+  media: Media;
+  warnings: Problem[];
+}
+
 interface TableImportProps {
   name: string;
   variable: Variable;
@@ -37,21 +46,18 @@ interface TableImportProps {
 }
 
 export function TableImport({ name, variable, onChange }: TableImportProps): JSX.Element {
-  const [{ rows, warnings = [] }, setResult] = useState<{ rows?: Rows; warnings?: Problem[] }>({});
+  const [result, setResult] = useState<Imported>();
   const [current, setCurrent] = useState("");
   const action = useAction();
   async function load(files: File[]): Promise<void> {
-    setResult({});
+    setResult(undefined);
     const csv = files.findLast(isCsv);
     if (!csv) throw new Error("Choose a CSV or .xlsx file, together with any media that it names.");
     setCurrent(csv.name);
-    const media = files.filter((file) => file !== csv);
-    const rows = await withMedia(csv, media, { variables: { [name]: variable } }, setCurrent);
-    setResult({ rows });
-    if (rows.missing.length) return;
-    const { items, warnings } = await itemsOf(rows, name, declared(variable), locale());
-    setResult({ rows, warnings });
-    onChange(items);
+    const rows = { file: await converted(csv), media: files.filter((file) => file !== csv) };
+    const { items, media, warnings } = await itemsOf(rows, name, declared(variable), locale(), setCurrent);
+    setResult({ table: csv, files, media, warnings });
+    if (items) onChange(items);
   }
   const onFiles = (files: File[]): void => action.run(() => load(files));
   return (
@@ -66,8 +72,10 @@ export function TableImport({ name, variable, onChange }: TableImportProps): JSX
       </button>
       {action.isBusy && <p class="muted clipped">Uploading {current}</p>}
       <Alert error={action.error} />
-      {rows && <Matches rows={rows} onFiles={(files) => onFiles([rows.original, ...rows.media, ...files])} />}
-      <Warnings warnings={warnings} />
+      {result && (
+        <Matches table={result.table} media={result.media} onFiles={(files) => onFiles([...result.files, ...files])} />
+      )}
+      <Warnings warnings={result?.warnings ?? []} />
     </div>
   );
 }

@@ -2,8 +2,7 @@
 import { signal } from "@preact/signals";
 import { visit } from "jsonc-parser";
 import { type Upload, asApiError } from "../../shared/api";
-import { type Mapping, type Rows, finderOf, isCsv, splitPath, withMedia } from "../batches/rows";
-import { decode } from "../batches/sheet";
+import { type Rows, converted, finderOf, isCsv, splitPath } from "../batches/rows";
 import type { Command, Context } from "../commands/command";
 import { isLogo, withFile, withInset, withSource, withTypeFor } from "../commands/files";
 import { withFontFor } from "../commands/fonts";
@@ -38,6 +37,7 @@ import { placements } from "../state/preview";
 import { type Shown, shownAt } from "../state/shown";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
+import { decode } from "../widgets/decode";
 import { uploadForDocument } from "../widgets/media";
 
 /** Captions and audio are added after the footage that comes with them. */
@@ -226,32 +226,19 @@ export function showBatch(rows: Rows): void {
   ui.batch.value = { input: { template, shared: sharedValues(template, store.entered.value), rows } };
 }
 
-export function mapColumns(mapping: Mapping): void {
-  const { template, rows } = ui.batch.value?.input ?? {};
-  if (!template || !rows) return;
-  const chosen = { ...rows, mapping };
-  showBatch(chosen);
-  ui.task(async () => {
-    const mapped = await withMedia(rows.original, rows.media, template, ui.onProgress, mapping);
-    if (ui.batch.value?.input.rows === chosen) showBatch(mapped);
-  });
-}
-
 /** Files that come with a CSV file, or while its dialog is open, are the media of its rows. */
 export function addFiles(files: File[], target: Target = {}): void {
   const json = files.find(({ name }) => /\.json$/i.test(name));
   const rows = json ? undefined : ui.batch.value?.input.rows;
-  const csv = files.find(isCsv) ?? (store.row.value ? undefined : rows?.original);
+  const csv = files.find(isCsv) ?? (store.row.value ? undefined : rows?.file);
   const media = files.filter((file) => file !== csv && file !== json);
   if (!store.row.value && files.some(isCsv)) ui.batch.value = undefined;
   ui.closeDialog();
   ui.task(async () => {
     if (json) await openJson(json);
     if (!csv) return media.length && addMedia(media, target);
-    const mapping = csv === rows?.original ? rows.mapping : {};
-    showBatch(
-      await withMedia(csv, [...(rows?.media ?? []), ...media], parse(store.text.value), ui.onProgress, mapping),
-    );
+    const file = csv === rows?.file ? csv : await converted(csv);
+    showBatch({ file, media: [...(rows?.media ?? []), ...media] });
   });
 }
 

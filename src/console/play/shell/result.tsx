@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { type DryRun, type Render, isActive, request } from "../../shared/api";
+import { type DryRun, type Render, createOnce, isActive, request } from "../../shared/api";
 import { Alert, Badge, Dialog, Player, Progress } from "../../shared/components";
 import { duration } from "../../shared/format";
 import { useAction, usePoll } from "../../shared/hooks";
@@ -24,7 +24,7 @@ function close(): void {
 }
 
 async function start(body: Composition, withheld?: Composition): Promise<void> {
-  const { id } = await request<Render>("POST", "v1/renders", body);
+  const { id } = await createOnce<Render>("v1/renders", body);
   ui.dialog.value = <Result key={id} {...{ id, withheld }} at={valueAt(body, STILL_TIME)} />;
 }
 
