@@ -145,6 +145,12 @@ async fn a_dry_run_reports_the_header_and_the_local_files() {
     let title = json!({"file_row": 1, "cells": ["Spring sale", "", ""]});
     assert_eq!(guessed["header"]["first_rows"][0], title);
 
+    // A row has more commas than the header has cells, of which one is blank and one a number.
+    let prose = "Stand:;März\n;Kunde;2026;Text\n1;Ana;5;rot, blau, gelb, grün, weiß\n2;Bo;6;rot\n";
+    let header = &dry_run(&world, &template, prose, &[]).await["header"];
+    assert_eq!(header["file_row"], 2);
+    assert_eq!(header["columns"][3]["name"], "Text");
+
     let columns = ("columns", &br#"{"name": "Kunde", "photo": "Bild"}"#[..]);
     let mapped = dry_run(&world, &template, file, &[columns]).await;
     assert_eq!(mapped["valid"], false);

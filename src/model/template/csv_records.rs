@@ -51,6 +51,30 @@ pub(super) fn header_at<'a>(
     })
 }
 
+/// As [`find_header`], where no name is known: the first row that is nearly as full as the table below it.
+pub(super) fn likeliest_header(text: &str) -> Option<(&str, u8, Record)> {
+    let (text, delimiters) = delimiters_of(text);
+    let first_rows = |delimiter| records(text, delimiter, SPREADSHEET_COLUMNS).take(MAX_TITLE_ROWS);
+    let filled = |record: &Record| {
+        record
+            .cells
+            .iter()
+            .filter(|cell| !cell.trim().is_empty())
+            .count()
+    };
+    let tables = delimiters.into_iter().filter_map(|delimiter| {
+        let mut widths = Vec::from_iter(first_rows(delimiter).map(|record| filled(&record)));
+        widths.sort_unstable();
+        let upper_quartile = *widths.get(widths.len() * 3 / 4)?;
+        let split_rows = widths.iter().filter(|width| **width > 1).count();
+        Some((delimiter, split_rows, upper_quartile))
+    });
+    let (delimiter, _, width) =
+        tables.max_by_key(|(_, split_rows, width)| (*split_rows, *width))?;
+    let header = first_rows(delimiter).find(|record| 3 * filled(record) > 2 * width)?;
+    Some((text, delimiter, header))
+}
+
 /// The text without a `sep=` line, its delimiter and its header: the row with the most cells that are `is_known`.
 pub(super) fn find_header<'a>(
     text: &'a str,

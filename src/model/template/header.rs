@@ -4,13 +4,15 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::cells::loose_target;
-use super::csv_records::{Record, SPREADSHEET_COLUMNS, find_header, header_at, records};
+use super::csv_records::{
+    Record, SPREADSHEET_COLUMNS, find_header, header_at, likeliest_header, records,
+};
 use super::csv_rows::{Layout, decode};
 use super::item_columns::canonical;
 use super::json_rows::json_lines;
 use super::reading::TableReader;
 use super::workbook::Annotations;
-use super::{RowOptions, Template, Values, notation};
+use super::{RowOptions, Template, Values};
 
 /// The rows that are offered as the header, and the cells of each.
 const MAX_FIRST_ROWS: usize = 20;
@@ -23,7 +25,7 @@ const MAX_SHOWN: usize = 200;
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = BatchHeader)]
 pub struct Header {
-    /// Its row as a spreadsheet shows it. If no row names a variable, it is the row with the most words.
+    /// Its row as a spreadsheet shows it. If no row names a variable, it is a guess.
     file_row: usize,
     /// Its first 1,000 columns, up to the last that has a name.
     columns: Vec<HeaderColumn>,
@@ -101,11 +103,10 @@ impl Header {
             layout: Layout::of(options),
             options,
         };
-        let is_word = |cell: &str| !cell.trim().is_empty() && notation::lone_number(cell).is_none();
         let (text, delimiter, header) = reader
             .header(text)
-            .or_else(|| header_at(text, options.header_row?, &is_word))
-            .or_else(|| find_header(text, &is_word, false))?;
+            .or_else(|| header_at(text, options.header_row?, &|_| false))
+            .or_else(|| likeliest_header(text))?;
         let rows = || {
             records(text, delimiter, SPREADSHEET_COLUMNS)
                 .filter(|record| !annotations.is_skipped(record.number))
