@@ -240,6 +240,23 @@ unit("a morph pairs what two scenes share, apart from masks and existing pairs",
   expect(names).toEqual(["a,b,x,,", "b,x,,a,,"]);
 });
 
+test("the parts of a scaled component morph as those of a group do", async ({ request }) => {
+  const part = shape({ fill: "red", x: 10, position: "absolute" });
+  const group = { type: "box", width: 60, height: 40, elements: [part] };
+  const define = { inner: group, outer: { ...group, elements: [{ use: "inner" }] } };
+  const scene = (...elements) => ({ type: "scene", duration: 0.7, elements });
+  function design(item) {
+    const elements = [scene({ ...item, name: "Gone", y: 20 }, item), scene({ ...item, x: 250, scale: 200 })];
+    const written = { width: 320, height: 180, define, transitions: [{ type: "morph", duration: 0.4 }], elements };
+    return JSON.parse(withPairs(JSON.stringify(written), "elements[0]", "elements[1]"));
+  }
+  const frames = await framesOf(request, design({ ...group, elements: [group] }));
+  const paired = design({ use: "outer" });
+  expect(await framesOf(request, paired)).toEqual(frames);
+  for (const path of ["elements[0].elements[0]", "elements[1].elements[0]"])
+    expect(await framesOf(request, await applied(request, detach, paired, path)), path).toEqual(frames);
+});
+
 test("a dropped design asks for the files that its uses and definitions name", async ({ page }) => {
   const variables = { photo: { type: "url", default: "default.jpg" } };
   const define = { tile: { variables, type: "image", source_url: "{{photo}}", duration: 1 } };

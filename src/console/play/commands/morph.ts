@@ -14,7 +14,7 @@ import {
   valueAt,
 } from "../document/composition";
 import { withFields, withValue } from "../document/json";
-import { definitionsOf, isClosed } from "../document/layers";
+import { MAX_USE_DEPTH, definitionsOf, effectiveItem, isClosed } from "../document/layers";
 import { successorsOf } from "../document/matching";
 import { clipUnder, masksOf, transitionsOf } from "../document/references";
 import { type MotionRoles, itemsOf, roleOf } from "./catalogue";
@@ -23,6 +23,7 @@ import type { Command, Edit } from "./command";
 /** A pair with one of these cannot move. */
 const PINNING = ["mask", "x_rotation", "y_rotation"];
 const MAX_NAME_LENGTH = 24;
+const PARAMETER = "morph_name";
 
 /** An element of a scene. */
 interface Side {
@@ -86,6 +87,34 @@ function stemOf(element: Element): string {
   return [...words.join("-")].slice(0, MAX_NAME_LENGTH).join("");
 }
 
+/**
+ * The children of a paired box keep their size, unless they are paired too. Those of a definition take their names from
+ * a parameter, so that each use pairs with its own counterpart alone.
+ */
+function withPartsNamed(original: string, path: string, name: string, depth = 0): string {
+  const composition = parse(original);
+  const item = valueAt(composition, steps(path)) as Element;
+  const [used] = definitionsOf(composition, item);
+  if (!used || !isClosed(composition, item) || depth > MAX_USE_DEPTH) return original;
+  const [use, definition] = used;
+  const root = `define${pathOf([use])}`;
+  const parameter = [...steps(root), "variables", PARAMETER];
+  let text = original;
+  if (!valueAt(composition, parameter)) {
+    if (!definition.elements) text = withPartsNamed(text, root, `{{${PARAMETER}}}`, depth + 1);
+    const pinned = pinnedIn(definition);
+    for (const [index, [part, element]] of [...elementsOf(definition)].entries()) {
+      if (pinned.includes(part) || "morph_name" in effectiveItem(composition, element)) continue;
+      const partName = `{{ ${PARAMETER} ~ '/${index + 1}' if ${PARAMETER} }}`;
+      text = withValue(text, [...steps(`${root}.${part}`), "morph_name"], partName);
+      text = withPartsNamed(text, `${root}.${part}`, partName, depth + 1);
+    }
+    if (text === original) return original;
+    text = withValue(text, parameter, { type: "text", description: "Pairs its elements in a morph", default: null });
+  }
+  return withValue(text, [...steps(path), "values", PARAMETER], name);
+}
+
 /** Gives each element of the scene `from` the same `morph_name` as its counterpart in the scene `to`. Existing pairs stay. */
 export function withPairs(original: string, from: string, to: string): string {
   const composition = parse(original);
@@ -101,7 +130,10 @@ export function withPairs(original: string, from: string, to: string): string {
     if (names.length === 2 || own === "" || (own && namesIn(other).has(own))) continue;
     const name = own ?? unusedName(stemOf(first.element), "-", taken);
     taken.add(name);
-    for (const { path } of [first, second]) text = withValue(text, [...steps(path), "morph_name"], name);
+    for (const { path } of [first, second]) {
+      text = withValue(text, [...steps(path), "morph_name"], name);
+      if (first.element.use === second.element.use) text = withPartsNamed(text, path, name);
+    }
   }
   return text;
 }

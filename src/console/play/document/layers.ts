@@ -17,7 +17,7 @@ import {
 
 /** These are never merged. A definition's `elements` are not either, so that its use is one element. */
 export const UNMERGED = "use values variants variables let if unless repeat comment id elements".split(" ");
-const MAX_USE_DEPTH = 8;
+export const MAX_USE_DEPTH = 8;
 
 /** By an element's path, the paths of its kept variants. */
 export type Kept = Record<string, string[]>;
