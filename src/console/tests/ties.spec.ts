@@ -126,6 +126,24 @@ test("overlays follow their footage, and the others the end", async ({ request }
       ],
       "7-7.5",
     ],
+    [
+      "a text that is dragged to the end",
+      late(),
+      [
+        ["Late", dragged("end", 3)],
+        ["c", repaired(duplicate)],
+      ],
+      "8-12",
+    ],
+    [
+      "a text that is dragged over the last cut",
+      spanning(),
+      [
+        ["Span", dragged("end", 7)],
+        ["c", repaired(duplicate)],
+      ],
+      "3-16",
+    ],
     ["a deleted clip", [label("Own", 6, 1), ...late()], [["b", repaired(remove)]], "4-5 4-5"],
     ["frames trimmed off the last clip", [label("Own", 11, 1)], [["c", dragged("end", -2)]], "9-10"],
     ["cuts from the panel", [label("Own", 3, 1), ...late()], [["a", changed(cuts)]], "2-3 7-8"],
@@ -289,6 +307,8 @@ test.describe(() => {
     await field("In point").fill("5");
     await expect(field("In point")).toHaveAttribute("aria-invalid", "true");
     await field("In point").blur();
+    await page.locator("main[aria-busy=false]").waitFor();
+    await expect(bar("Late")).toHaveAttribute("title", "Late: 8.00 to 9.00 s");
     await field("In point").fill("1");
     await expect(bar("Late")).toHaveAttribute("title", "Late: 7.00 to 8.00 s");
     await settled(page);
@@ -299,5 +319,10 @@ test.describe(() => {
       "elements.0",
       label("Late", { with: "b", source_time: 1 }, { until: "b", source_time: 3 }),
     );
+    await page.locator(".frame").press("Control+d");
+    await expectDraft(page).toHaveProperty("elements.1.y", "55%");
+    await page.getByRole("button", { name: "Keep it in place" }).click();
+    await expectDraft(page).toMatchObject({ elements: [{}, { name: "Late" }, {}, {}, {}] });
+    await expectDraft(page).not.toHaveProperty("elements.1.y");
   });
 });

@@ -81,7 +81,9 @@ export function forEach(command: Command): Command {
       notes.push(next.note);
       edit = { ...next, selection: [...new Set([...followed(edit.selection), next.selected])] };
     }
-    return { ...edit, note: notes.filter(Boolean).join(" ") || undefined };
+    // An offer would apply to the last element alone.
+    const offers = notes.length > 1 ? undefined : edit.offers;
+    return { ...edit, offers, note: [...new Set(notes)].filter(Boolean).join(" ") || undefined };
   };
 }
 

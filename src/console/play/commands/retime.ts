@@ -19,6 +19,7 @@ import {
   steps,
 } from "../document/composition";
 import type { Gap } from "../document/cuts";
+import { frameAt, shotsOf } from "../document/footage";
 import { nodeAt, withFields, withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
 import { isBehindPeople } from "../document/people";
@@ -147,7 +148,7 @@ export function withContentToEnd(original: string, layout: FrameLayout, containe
   return text;
 }
 
-/** An overlay that ends with its scene or the video does so whatever their length. */
+/** An overlay that ends with its scene or the video does so whatever their length. One on the last video alone ends with that. */
 function withEndKept(context: Context, text: string, { path, start }: ElementSpan, end: number): string {
   const layout = layoutOf(context);
   const element = elementsOf(parse(text)).get(path);
@@ -158,6 +159,11 @@ function withEndKept(context: Context, text: string, { path, start }: ElementSpa
   ];
   if (!element || !canStretch(element) || clipsOf(parse(text), parentOf(path)).has(path) || !ends.some(isAtEnd))
     return text;
+  const shot = parentOf(path) ? undefined : frameAt(shotsOf(parse(text), layout), start)?.shot;
+  if (shot?.clip.type === "video" && isSingle(shot.clip) && isAtEnd(shot.end) && isAtEnd(layout.duration)) {
+    const clip = named(text, shot.path);
+    return withValue(clip.text, [...steps(path), "duration"], { until: clip.id });
+  }
   const open = withValue(text, [...steps(path), "duration"], "end");
   const inspection = context.inspect(open);
   return inspection.isValid && isAtEnd(spanOf(inspection.layout, path, start)?.end) ? open : text;

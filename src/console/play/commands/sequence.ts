@@ -33,6 +33,7 @@ import { coversOf, transitionsOf } from "../document/references";
 import { duplicated, inserted, reordered } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import {
+  type Command,
   type Context,
   type Edit,
   layoutOf,
@@ -119,14 +120,26 @@ function raised(composition: Composition, path: string): Values {
   return { z_index: levelOf(element) + 1, ...(moves && { y: `${rounded(y.amount + (y.amount > 50 ? -5 : 5))}%` }) };
 }
 
+/** A copy that is meant for another time. */
+function inPlace(path: string): Command {
+  return ({ text }) => {
+    const edit = duplicated(text, path);
+    const { z_index } = raised(parse(text), path);
+    return { ...edit, text: withFields(edit.text, steps(edit.selected), { z_index }) };
+  };
+}
+
 /** The copy of a clip plays after it. */
 export function duplicate(context: Context): Edit {
   const { text, selected } = context;
   const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
   const edit = duplicated(text, selected);
   if (!clip) {
-    const above = withFields(edit.text, steps(edit.selected), raised(parse(text), selected));
-    return withCoversCopied(above, selected, edit.selected);
+    const fields = raised(parse(text), selected);
+    const copy = withCoversCopied(withFields(edit.text, steps(edit.selected), fields), selected, edit.selected);
+    if (!fields.y) return copy;
+    const offers = [{ label: "Keep it in place", command: inPlace(selected), isInstead: true }];
+    return { ...copy, offers, note: "The copy has moved a little, so that both show." };
   }
   if (isSingle(clip) && !isSequenced(text, selected))
     edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);

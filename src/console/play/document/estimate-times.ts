@@ -84,7 +84,9 @@ export function estimateTimes(
     if (previous && TRIM.every((field) => element[field] === was.element?.[field])) return previous;
     const played =
       Number(element.out_point ?? sourceLength(asText(element.source_url))) - Number(element.in_point ?? 0);
-    return start + played / (Number(element.speed) || 1) || previous || start + UNKNOWN_SECONDS;
+    const seconds = played / (Number(element.speed) || 1);
+    // A trim that leaves nothing is rejected.
+    return seconds > 0 ? start + seconds : (previous ?? start + UNKNOWN_SECONDS);
   }
   function spansIn(parent: string, origin: number, container?: Previous): Span[] {
     let nextScene = origin;

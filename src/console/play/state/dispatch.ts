@@ -120,7 +120,7 @@ async function reconcile(): Promise<void> {
       const text = edit?.text ?? before.text;
       if (text !== step.text && correct(step, later, text)) {
         if (!edit) ui.report(error);
-        else if (edit.note) announce(edit);
+        else if (edit.note || !later.length) announce(edit);
       }
       break;
     }
