@@ -89,9 +89,7 @@ test("Save offers a tried value as the default, and asks before it stores an err
   await page.getByLabel("Price", { exact: true }).fill("90");
   await page.getByLabel("Was", { exact: true }).fill("120");
   await page.keyboard.press("Control+s");
-  await expect(
-    page.getByText("Saved version 2. A call or a later batch does not get the shown Was unless"),
-  ).toBeVisible();
+  await expect(page.getByText("Saved version 2. What you entered for Was is only an example")).toBeVisible();
   expect(await expand(request, await stored(), { price: 9 })).toBe("9 only");
   await button(page, "Make default").click();
   await expect(page.getByText("Saved version 3. Was has a new default.")).toBeVisible();

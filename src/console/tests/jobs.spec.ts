@@ -292,7 +292,7 @@ test("a JSON file from code opens, and asks for the files that it names", async 
   await dropOn(page.locator(".frame"), media("photo-2.jpg"));
   await settled(page);
   await expect(page.getByRole("log")).toHaveText("No problems.");
-  await expect(rows(page)).toHaveText(["Hi {{name}}", "image"]);
+  await expect(rows(page)).toHaveText(["Hi Ana", "image"]);
 });
 
 test("a title card is aligned, grouped and moved as one", async ({ page }) => {

@@ -94,19 +94,19 @@ test("edits do not wait for the server, which then corrects their whole history"
   let release;
   const isReleased = new Promise((resolve) => (release = resolve));
   await page.route("**/v1/preview", (route) => isReleased.then(() => route.continue()));
-  // Narrow letters make the estimate of its width wrong.
+  // Letters without descenders make the estimate of its height wrong.
   await button(page, "Add text").click();
   await page.keyboard.type("ill");
   await page.keyboard.press("Escape");
-  await button(page, "Align left").click();
+  await button(page, "Align top").click();
   await page.getByLabel("Opacity", { exact: true }).fill("50");
   const [estimated] = (await draft(page)).elements;
   expect(estimated).toMatchObject({ text: "ill", opacity: 50 });
   release();
   await settled(page);
   const [exact] = (await draft(page)).elements;
-  expect(exact).toEqual({ ...estimated, x: expect.not.stringContaining(estimated.x) });
-  expect(await page.locator("polygon[data-selected=true]").evaluate((box) => box.getBBox().x)).toBeCloseTo(0, 0);
+  expect(exact).toEqual({ ...estimated, y: expect.not.stringContaining(estimated.y) });
+  expect(await page.locator("polygon[data-selected=true]").evaluate((box) => box.getBBox().y)).toBeCloseTo(0, 0);
   await button(page, "Undo").click();
   await expectDraft(page).toHaveProperty("elements.0", { ...exact, opacity: undefined });
 });

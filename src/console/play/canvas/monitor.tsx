@@ -6,7 +6,7 @@ import { Alert, Empty, Progress } from "../../shared/components";
 import { fitClipsTo, overhangOf } from "../commands/slideshow";
 import type { Composition } from "../document/composition";
 import { listOf } from "../document/labels";
-import { dropTarget } from "../shell/drops";
+import { addFiles, dropTarget, localPaths } from "../shell/drops";
 import { isShortcut } from "../shell/shortcuts";
 import { type Capabilities, showTransitions } from "../shell/toolbar";
 import { run, select } from "../state/dispatch";
@@ -15,6 +15,7 @@ import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { Timeline } from "../timeline/timeline";
 import { IconButton } from "../widgets/icons";
+import { browse } from "../widgets/media";
 import { Boxes } from "./boxes";
 import { useDraft } from "./draft";
 import { ShapeStrip } from "./shapes";
@@ -45,11 +46,21 @@ function Overhang(): JSX.Element | null {
 }
 
 /** What stands in for a frame. */
-function placeholderOf(hasErrors: boolean): string {
+function placeholderOf(hasErrors: boolean): ComponentChildren {
   const error = preview.error.value;
   if (error?.status === 403 && error.code === "forbidden")
     return "This key can only read, so it cannot preview. Sign in with a write key.";
   if (error) return preview.isRejected.value ? "No preview: the server has rejected it." : "No preview yet. Retrying…";
+  const missing = hasErrors ? localPaths(store.text.value) : [];
+  if (missing.length)
+    return (
+      <span class="missing-files">
+        <b>This design needs {listOf(missing)}.</b>
+        <button class="primary" onClick={() => browse({ multiple: true }, addFiles)}>
+          Choose or drop the files
+        </button>
+      </span>
+    );
   return hasErrors ? "Fix the errors to see a preview." : "Drawing…";
 }
 

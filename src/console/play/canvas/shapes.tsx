@@ -3,15 +3,18 @@ import type { JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { plural } from "../../shared/format";
 import type { Shape } from "../document/shapes";
-import { setValue } from "../inspector/variables";
 import { frame } from "../state/preview";
 import { otherShapes, shownShapes, startShapePreviews } from "../state/shapes";
 import * as store from "../state/store";
+import * as ui from "../state/ui";
 import "./shapes.css";
 
+/** It is no undo step. */
 export function showShape({ value, condition }: Shape): void {
   const shapes = store.shapes.value;
-  if (shapes && shapes.current.condition !== condition) setValue([shapes.variable], value);
+  if (!shapes || shapes.current.condition === condition) return;
+  ui.message.value = {};
+  store.amend({ entered: { ...store.typed.value, [shapes.variable]: value }, group: undefined });
 }
 
 export function ShapeStrip(): JSX.Element | null {

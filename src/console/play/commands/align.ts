@@ -11,10 +11,12 @@ import {
   perAxis,
   toBasis,
 } from "../document/geometry";
+import { momentOf } from "../document/keyframes";
 import { type Placement, placementsOf } from "../document/placement";
 import { type Command, type Context, type Edit, layoutOf } from "./command";
 import { moversOf, obstacleOf, withPlace } from "./flow";
-import { positionFields } from "./gestures";
+import { movedFields } from "./gestures";
+import { posing } from "./posing";
 
 /** The axis, and the index in `linesOf`. */
 export const ALIGNMENTS = {
@@ -27,14 +29,26 @@ export const ALIGNMENTS = {
 } as const;
 export type Alignment = keyof typeof ALIGNMENTS;
 
-function moved({ text, selected }: Context, movers: Placement[], distanceOf: (mover: Placement) => Vector): Edit {
-  const edit: Edit = { text, selected, kind: "gesture" };
-  for (const mover of movers) {
-    const by = toBasis(mover.axes, distanceOf(mover));
-    edit.text = withPlace(edit.text, mover, positionFields(mover, by));
-    if (AXES.some((axis) => !mover.isFree[axis] && Math.abs(by[axis]) >= 1)) edit.note = obstacleOf(mover);
-  }
-  return edit;
+function placing(changes: { placement: Placement; fields: Values }[]): Command {
+  const poses = changes.map(({ placement: { box, layout }, fields }) => ({
+    path: box.path,
+    moment: momentOf(layout, box.path),
+    fields,
+  }));
+  return posing(poses, ({ text, selected }, writer) => ({
+    text: changes.reduce((text, { placement, fields }) => withPlace(text, placement, fields, writer), text),
+    selected,
+    kind: "gesture",
+  }));
+}
+
+function moved(context: Context, movers: Placement[], distanceOf: (mover: Placement) => Vector): Edit {
+  const moves = movers.map((placement) => ({ placement, by: toBasis(placement.axes, distanceOf(placement)) }));
+  const edit = placing(moves.map(({ placement, by }) => ({ placement, fields: movedFields(placement, by) })))(context);
+  const held = moves.findLast(({ placement, by }) =>
+    AXES.some((axis) => !placement.isFree[axis] && Math.abs(by[axis]) >= 1),
+  );
+  return held ? { ...edit, note: obstacleOf(held.placement) } : edit;
 }
 
 /** All placements, if those of the selection are among them. */
@@ -47,7 +61,7 @@ export function placementsFor(context: Context): Placement[] {
 
 /** Writes the fields of a drag, a resize or a rotation. */
 export function place(placement: Placement, fields: Values): Command {
-  return ({ text, selected }) => ({ text: withPlace(text, placement, fields), selected, kind: "gesture" });
+  return placing([{ placement, fields }]);
 }
 
 export function nudge(placements: Placement[], selection: string[], by: Vector): Command {

@@ -98,6 +98,7 @@ export function addKeyframe(context: Context): Edit {
     text,
     selected,
     kind: "gesture",
+    startsKeyframing: true,
     note: "Move the playhead, and drag the element or change a field marked ◆.",
   });
 }
@@ -136,5 +137,5 @@ export function moveKeyframe(context: Context, path: string, from: number, to: n
       throw new Error("A keyframe cannot pass its neighbours.");
     text = withValue(text, [...trackAt(path, name), index, "time"], timeIn(track, { ...source, elapsed }));
   }
-  return { text, selected: path, kind: "gesture", time: from + elapsed - source.elapsed };
+  return { text, selected: path, kind: "gesture", startsKeyframing: true, time: from + elapsed - source.elapsed };
 }

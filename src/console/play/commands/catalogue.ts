@@ -11,7 +11,7 @@ export type Role = (typeof ROLES)[number];
 export type MotionRoles = Record<string, Role[]>;
 
 /** Longer than the default duration of a motion. */
-const MOTION_SECONDS = 1.5;
+export const MOTION_SECONDS = 1.5;
 const WITH_EFFECTS = [...FOOTAGE, "scene", "box"];
 const VISUAL = [...FOOTAGE, "text", "shape", "waveform", "scene", "box"];
 

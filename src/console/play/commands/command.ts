@@ -25,6 +25,8 @@ export interface Context {
   time: number;
   /** The texts that undo would restore, the newest last. */
   earlier?: string[];
+  /** Whether the user has set or moved a keyframe since selecting the element. */
+  isKeyframing?: boolean;
   /** The layout of a text at the playhead. */
   inspect: (text: string) => Inspection;
 }
@@ -45,6 +47,8 @@ export interface Edit {
   note?: string;
   /** Buttons beside the note. A command follows this edit, or with `isInstead` replaces it. */
   offers?: { label: string; command: Command; isInstead?: boolean }[];
+  /** Later changes of the selected element then set keyframes too. */
+  startsKeyframing?: boolean;
   /** A time at which the change shows. */
   time?: number;
   /** The path of a text that the user is about to type. */

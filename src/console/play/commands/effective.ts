@@ -29,12 +29,15 @@ export function onEffectiveFields(command: Command, kept: Kept, coverage: Covera
     const reach = reachOf(edit, coverage);
     const result = { ...edit, text: written(edit.text, reach, edit.kind === "field") };
     if (!shapes || edit.kind !== "gesture" || reach !== "shape" || edit.text === text) return result;
-    const { selected, selection, time } = context;
-    const everywhere: Command = (later) => ({ ...command({ ...later, selected, selection, time }), reach: "all" });
+    const { selected, selection, time, isKeyframing } = context;
+    const everywhere: Command = (later) => ({
+      ...command({ ...later, selected, selection, time, isKeyframing }),
+      reach: "all",
+    });
     return {
       ...result,
-      note: edit.note ?? `Changed in ${shapes.current.label} alone.`,
-      offers: [{ label: "Apply to all shapes", command: everywhere, isInstead: true }],
+      note: `${edit.note ?? ""} Changed in ${shapes.current.label} alone.`.trim(),
+      offers: [...(edit.offers ?? []), { label: "Apply to all shapes", command: everywhere, isInstead: true }],
     };
   };
 }

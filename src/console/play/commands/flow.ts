@@ -15,7 +15,7 @@ import { withFields } from "../document/json";
 import { momentOf } from "../document/keyframes";
 import { type Placement, isGroup, isSolid } from "../document/placement";
 import { withTwinsRestyled } from "../document/twins";
-import { withPose } from "./animate";
+import type { PoseWriter } from "./posing";
 
 /** With one of these, a box cuts off what leaves it. */
 const ISOLATING =
@@ -75,12 +75,12 @@ export function obstacleOf({ box, element, isFree }: Placement): string | undefi
 }
 
 /** Writes the fields of a gesture. */
-export function withPlace(original: string, { box, layout }: Placement, fields: Values): string {
+export function withPlace(original: string, { box, layout }: Placement, fields: Values, writer: PoseWriter): string {
   const elements = elementsOf(parse(original));
   const written = Object.entries(fields).map(
     ([name, value]) => [name, withBranch(elements.get(box.path)?.[name], box.span?.branches?.[name], value)] as const,
   );
-  let text = withPose(original, box.path, momentOf(layout, box.path), Object.fromEntries(written));
+  let text = writer(original, box.path, momentOf(layout, box.path), Object.fromEntries(written));
   for (const path of (fields.margin ?? fields.x ?? fields.y) === undefined ? [] : scenesAbove(box.path)) {
     const outer = elements.get(path);
     if (outer?.type === "box" && !outer.clip && ISOLATING.some((field) => outer[field]))

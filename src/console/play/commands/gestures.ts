@@ -17,15 +17,22 @@ import {
   times,
   toBasis,
 } from "../document/geometry";
+import { momentOf } from "../document/keyframes";
 import { DEFAULT_FONT_SIZE, inUnitOf, quantity, toPixels } from "../document/lengths";
 import { MARGINS, POSITION, type Placement, SIZE, isDraggable, isGroup, marginsOf } from "../document/placement";
+import { MOTION_SECONDS, itemsOf } from "./catalogue";
 
 /** A drag with a smaller slope stays on its axis. */
 const AXIS_SLOPE = 0.1;
+/** An element is at an edge within this share of the canvas. */
+const EDGE_SHARE = 0.12;
 const MIN_SIZE = 4;
 /** In degrees. */
 const ANGLE_STEP = 45;
 const ANGLE_SNAP = 3;
+
+/** These turn or scale about the anchor, or give its copies other sizes. */
+const PIVOTING = "z_rotation x_rotation y_rotation scale x_scale y_scale keyframes repeat".split(" ");
 
 const HANDLES: Record<string, Vector> = {
   n: [0.5, 0],
@@ -113,6 +120,58 @@ export function positionFields(placement: Placement, by: Vector): Values {
   return fields;
 }
 
+/** Whether its words decide its size. Without a background, the layout has only the height of a text's letters. */
+function fitsWords({ box, element, stated }: Placement, axis: Axis): boolean {
+  const isText = element.type === "text" && Boolean(element.text ?? element.spans) && (!axis || !!element.background);
+  return !box.in_flow && stated[axis] === "auto" && (isText || (element.type === "box" && !isGroup(element)));
+}
+
+/** During an entrance or an exit, the layout may have another size than the element's own. */
+function isAtRest({ box, element, layout }: Placement): boolean {
+  const { elapsed, length } = momentOf(layout, box.path);
+  return itemsOf(box.span?.copy?.motion ?? element.motion).every(({ time, delay, duration = MOTION_SECONDS }) => {
+    const end = (Number(time) || 0) + (Number(delay) || 0) + Number(duration);
+    return Math.min(elapsed, length - elapsed) >= end;
+  });
+}
+
+/** Whether another anchor would change nothing but the side to which it grows. */
+function canReanchor(placement: Placement, axis: Axis): boolean {
+  const { box, element, layout, anchor } = placement;
+  const stated = element[`${POSITION[axis]}_anchor`];
+  return (
+    fitsWords(placement, axis) &&
+    isAtRest(placement) &&
+    !placement.isAnchorFixed &&
+    !PIVOTING.some((field) => element[field]) &&
+    box.span?.branches?.[POSITION[axis]] === undefined &&
+    Math.abs((box.container[axis] ?? 0) - layout[SIZE[axis]]) < 1 &&
+    (!stated || (quantity(stated)?.unit === "%" && [0, 0.5, 1].includes(anchor[axis])))
+  );
+}
+
+/** As `positionFields`. What fits its words is anchored at the edge that it is near, so that it grows away from it. */
+export function movedFields(placement: Placement, by: Vector): Values {
+  const { box, layout, size, anchor, isFree } = placement;
+  const anchors = perAxis((axis) => {
+    if (!isFree[axis] || Math.abs(by[axis]) < 0.5 || !canReanchor(placement, axis)) return anchor[axis];
+    const side = layout[SIZE[axis]];
+    const before = (box.position[axis] ?? 0) + by[axis] - anchor[axis] * size[axis];
+    const after = side - before - size[axis];
+    if (Math.abs(before - after) < 2) return 0.5;
+    const isAtEdge = Math.min(before, after) < Math.min(EDGE_SHARE * side, Math.max(before, after) / 2);
+    return isAtEdge ? Number(after < before) : anchor[axis];
+  });
+  const fields: Values = positionFields(placement, by);
+  for (const axis of AXES.filter((axis) => anchors[axis] !== anchor[axis])) {
+    const name = POSITION[axis];
+    const pixels = (box.position[axis] ?? 0) + by[axis] + (anchors[axis] - anchor[axis]) * size[axis];
+    fields[name] = inUnitOf(placement.element[name], pixels, box.container[axis] ?? 0, layout);
+    fields[`${name}_anchor`] = `${100 * anchors[axis]}%`;
+  }
+  return fields;
+}
+
 export function move(placement: Placement, pointer: Vector, snapping: Snapping): Outcome {
   const { box, element, layout, axes, outline, isFree } = placement;
   const longer = Math.max(...pointer.map(Math.abs));
@@ -142,7 +201,7 @@ export function move(placement: Placement, pointer: Vector, snapping: Snapping):
     from: outline,
     quad: { ...outline, centre: add(outline.centre, fromBasis(axes, by)) },
     guides: guides.filter((guide) => guide !== undefined),
-    fields: positionFields(placement, by),
+    fields: movedFields(placement, by),
   };
 }
 
@@ -240,10 +299,15 @@ export function canRotate({ element, animated, fillsCanvas }: Placement): boolea
   return !fillsCanvas && (animated.includes("z_rotation") || isDraggable(element, "z_rotation"));
 }
 
-/** Turns an element about its anchor, as the pointer moves by `pointer` from `start`. */
+/** Turns an element as the pointer moves by `pointer` from `start`: about its anchor, or its centre if it fits its words. */
 export function rotate(placement: Placement, start: Vector, pointer: Vector, { distance }: Snapping): Outcome {
   const { element, quad, outline, anchor } = placement;
-  const pivot = pointAt(quad, anchor);
+  const origin = pointAt(quad, anchor);
+  const isCentred =
+    AXES.some((axis) => fitsWords(placement, axis) && anchor[axis] !== 0.5) &&
+    !placement.isFree.includes(false) &&
+    !placement.animated.length;
+  const pivot = isCentred ? quad.centre : origin;
   function degreesOf(point: Vector): number {
     const [x, y] = add(point, times(pivot, -1));
     return (Math.atan2(y, x) * 180) / Math.PI;
@@ -252,7 +316,9 @@ export function rotate(placement: Placement, start: Vector, pointer: Vector, { d
   const turn = ((degreesOf(add(start, pointer)) - degreesOf(start) + 540) % 360) - 180;
   const nearest = Math.round((previous + turn) / ANGLE_STEP) * ANGLE_STEP;
   const angle = distance && Math.abs(previous + turn - nearest) < ANGLE_SNAP ? nearest : Math.round(previous + turn);
-  return { from: outline, quad: rotated(outline, angle - previous, pivot), guides: [], fields: { z_rotation: angle } };
+  const shift = add(pointAt(rotated(quad, angle - previous, pivot), anchor), times(origin, -1));
+  const fields = { z_rotation: angle, ...positionFields(placement, toBasis(placement.axes, shift)) };
+  return { from: outline, quad: rotated(outline, angle - previous, pivot), guides: [], fields };
 }
 
 function sizeFields({ box, element, layout, stated, size }: Placement, axes: Axis[], factor: number): Values {

@@ -27,7 +27,7 @@ import { posed } from "./keyframes";
 import type { Box, Known, Layout, Span } from "./layout";
 import { DEFAULT_FONT_SIZE, quantity, toPixels } from "./lengths";
 import { successorsOf } from "./matching";
-import { POSITION, type Placement, SIZE, offsetOf, placementsOf } from "./placement";
+import { POSITION, type Placement, SIZE, anchorOf, offsetOf, placementsOf } from "./placement";
 
 const NOTHING: Known = {
   composition: {},
@@ -58,7 +58,8 @@ function changeOf(placement: Placement, edited: Element): { by: Vector; move: Mo
   });
   const turn = (quantity(edited.z_rotation)?.amount ?? 0) - (quantity(element.z_rotation)?.amount ?? 0);
   const { centre, sides } = rotated(scaled(quad, factors, anchor), turn, pointAt(quad, anchor));
-  return { by, move: mapping(quad, { centre: add(centre, fromBasis(axes, by)), sides }) };
+  const slide = perAxis((axis) => (box.in_flow ? 0 : anchorOf(element, axis) - anchorOf(edited, axis)));
+  return { by, move: mapping(quad, { centre: add(add(centre, fromBasis(sides, slide)), fromBasis(axes, by)), sides }) };
 }
 
 function movedBoxes(

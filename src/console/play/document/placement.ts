@@ -52,6 +52,8 @@ export interface Placement {
   size: Vector;
   /** The share of a change of size that falls before the anchor. */
   anchor: Vector;
+  /** The hosted dialect ignores the anchor's fields. */
+  isAnchorFixed: boolean;
   /** Whether a drag may move it horizontally, and vertically. */
   isFree: [boolean, boolean];
   fillsCanvas: boolean;
@@ -98,6 +100,11 @@ function defaultSize(element: Element, box: Box, axis: Axis): string {
   return element.transcript_source ? "80%" : "100%";
 }
 
+export function anchorOf(element: Element, axis: Axis): number {
+  const length = quantity(element[`${POSITION[axis]}_anchor`]) ?? { amount: 50, unit: "%" };
+  return length.unit === "%" ? length.amount / 100 : 0;
+}
+
 function pair(numbers: number[], index: number): Vector {
   return perAxis((axis) => numbers[2 * index + axis] ?? 0);
 }
@@ -128,11 +135,8 @@ function place(served: Box, written: Element, composition: Composition, layout: 
   // A flip mirrors the corners, but not the anchor.
   const mirror = perAxis((axis) => (element[axis ? "flip_vertical" : "flip_horizontal"] === true ? -1 : 1));
   const quad = scaled(scaled(drawn, growth, alignment), mirror, [0.5, 0.5]);
-  const anchor = perAxis((axis) => {
-    if (composition.dialect === "hosted") return 0.5;
-    const length = quantity(element[`${POSITION[axis]}_anchor`]) ?? { amount: 50, unit: "%" };
-    return length.unit === "%" ? length.amount / 100 : 0;
-  });
+  const isAnchorFixed = composition.dialect === "hosted";
+  const anchor = perAxis((axis) => (isAnchorFixed ? 0.5 : anchorOf(element, axis)));
   const isStacked = groupsOf(composition).some(
     (group) => group.layout && [group.member_ids].flat().includes(element.id),
   );
@@ -146,7 +150,21 @@ function place(served: Box, written: Element, composition: Composition, layout: 
     const lines = linesOf(outline, axis);
     return Math.min(...lines) <= TOLERANCE && Math.max(...lines) >= layout[SIZE[axis]] - TOLERANCE;
   });
-  return framed({ box, element, layout, axes, quad, outline, stated, size, anchor, isFree, fillsCanvas, animated });
+  return framed({
+    box,
+    element,
+    layout,
+    axes,
+    quad,
+    outline,
+    stated,
+    size,
+    anchor,
+    isAnchorFixed,
+    isFree,
+    fillsCanvas,
+    animated,
+  });
 }
 
 function framed(placement: Placement): Placement {

@@ -138,8 +138,21 @@ export interface FieldChange {
   to: unknown;
 }
 
-/** Writes one change. `original` has the item as it is written. */
-export function withChange(original: string, owner: Owner, change: FieldChange, rules: Rules): string {
+/** A position means the same in all shapes only if they have the same anchor. */
+function withAnchorShared(text: string, owner: Owner, name: string, rules: Rules): string {
+  const item = itemAt(parse(text), owner.location);
+  const variants = variantsIn(item);
+  if (!variants.some((variant) => Object.hasOwn(variant, name))) return text;
+  const value = variants[setterOf(item, owner.kept, name)]?.[name];
+  return value === undefined
+    ? withoutShapeVariants(text, owner.location, name, rules.shapes)
+    : withChange(text, owner, { name, from: value, to: value }, rules);
+}
+
+/** Writes one change. `written` has the item as it is written. */
+export function withChange(written: string, owner: Owner, change: FieldChange, rules: Rules): string {
+  const sharesAnchor = rules.reach === "all" && ["x", "y"].includes(change.name);
+  const original = sharesAnchor ? withAnchorShared(written, owner, `${change.name}_anchor`, rules) : written;
   const { location, kept } = owner;
   const { name } = change;
   const { shapes, reach, reverts } = rules;

@@ -7,6 +7,7 @@ import { type Composition, type Element, asText, isWithin, labelOf, parentOf } f
 import { wordsOf } from "../document/labels";
 import { dropTarget } from "../shell/drops";
 import { focus, isAdding, run, select, toggle } from "../state/dispatch";
+import { shownLabel } from "../state/shown";
 import * as store from "../state/store";
 import { type Pointer, useDrag } from "../widgets/drag";
 import { Icon, iconOf } from "../widgets/icons";
@@ -103,7 +104,7 @@ export function Outline({ composition }: { composition: Composition }): JSX.Elem
           onDblClick={() => (element.type === "text" || element.speech ? editWords : renameElement)(path)}
         >
           <Icon name={iconOf(asText(element.type))} />
-          <span class="grow clipped">{labelOf(element)}</span>
+          <span class="grow clipped">{shownLabel(path)}</span>
           <small>{tagsOf(element)}</small>
         </div>
       ))}

@@ -16,6 +16,12 @@ import { cursorRequest } from "./json-pane";
 /** Not the end of a path in a definition. */
 const ELEMENT_PATH = /(?<!\.)elements\[\d+\](\.elements\[\d+\])*/g;
 
+/** The line starts with the field, which many messages do too. */
+function withoutField({ source = "", message }: Diagnostic): string {
+  const field = `${source.split(".").at(-1)} `;
+  return message.startsWith(field) ? message.slice(field.length) : message;
+}
+
 export function ProblemList(): JSX.Element {
   const { text, diagnostics = [] } = checked.value ?? {};
   const elements = store.elements.value;
@@ -50,7 +56,7 @@ export function ProblemList(): JSX.Element {
         {other && `In ${other.shape.label}: `}
         {withLabels(problem.source ?? "").replace("”.", "”, ")}
       </b>{" "}
-      {withLabels(problem.message)}
+      {withLabels(withoutField(problem))}
     </button>
   );
   // Each error needs a correction of its own.

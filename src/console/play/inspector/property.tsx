@@ -5,11 +5,12 @@ import { useId, useState } from "preact/hooks";
 import type { Upload } from "../../shared/api";
 import { isComputed } from "../canvas/words";
 import { candidatesFor, withAim, withTarget } from "../commands/aim";
-import { withPose } from "../commands/animate";
+import type { Context, Edit } from "../commands/command";
 import { declarationOf } from "../commands/declare";
 import { squareFields } from "../commands/gestures";
 import { withField, withSeed } from "../commands/seeds";
 import { keepingOverlays } from "../commands/overlays";
+import { type PoseWriter, posing } from "../commands/posing";
 import { TIMES, retype } from "../commands/typed-times";
 import { withoutLostWords } from "../commands/word-styles";
 import { variablesIn } from "../document/bindings";
@@ -86,14 +87,18 @@ export function errorsAt({ errors }: Panel, location: JSONPath): Panel["errors"]
   return errors.filter((error) => location.every((step, index) => error.location[index] === step));
 }
 
+type HolderEdit = (text: string, holder: Holder) => string;
+
+function changed({ text, selected, selection }: Context, { holders }: Panel, edit: HolderEdit): Edit {
+  const edited = holders.reduce((text, holder) => edit(text, holder), text);
+  const restyled = holders.reduce((after, { path }) => withTwinsRestyled(text, after, path, selection), edited);
+  return { text: restyled, selected, kind: "field" };
+}
+
 /** Makes a change of the text for each holder, as one undo step or as part of `group`. */
-export function change({ holders }: Panel, edit: (text: string, holder: Holder) => string, group?: string): void {
+export function change(panel: Panel, edit: HolderEdit, group?: string): void {
   run(
-    keepingOverlays(({ text, selected, selection }) => {
-      const edited = holders.reduce((text, holder) => edit(text, holder), text);
-      const restyled = holders.reduce((after, { path }) => withTwinsRestyled(text, after, path, selection), edited);
-      return { text: restyled, selected, kind: "field" };
-    }),
+    keepingOverlays((context) => changed(context, panel, edit)),
     { isVerbatim: true, group },
   );
 }
@@ -178,22 +183,23 @@ export function Property({
   function type(typed: string): void {
     const drawn = layout.value;
     const time = ui.time.value;
-    function edit(text: string, { path, location }: Holder): string {
-      if (inner.length === 1 && tracksOf(containerAt(composition, path), 0).has(name)) {
-        const pose = { [name]: typedValue(field, typed) };
-        return quantity(typed) ? withPose(text, path, momentOf(drawn, path, time), pose) : text;
-      }
+    const fields = inner.length === 1 && quantity(typed) ? { [name]: typedValue(field, typed) } : {};
+    const poses = panel.holders.map(({ path }) => ({ path, moment: momentOf(drawn, path, time), fields }));
+    function edit(text: string, { path, location }: Holder, writer: PoseWriter): string {
+      if (inner.length === 1 && tracksOf(containerAt(composition, path), 0).has(name))
+        return writer(text, path, momentOf(drawn, path, time), fields);
       // An empty field means its default, if it has one.
       const isKept = typed !== "" || ((name === "text" || field.isRequired) && nodeAt(text, location));
       return withField(text, location, isKept ? withBranch(written, branch, typedValue(field, typed)) : undefined);
     }
+    const command = posing(poses, (context, writer) =>
+      changed(context, panel, (text, holder) => {
+        const edited = edit(text, holder, writer);
+        return name === "text" ? withoutLostWords(text, edited, holder.path) : edited;
+      }),
+    );
     if (isTime) run(retype(name, typed ? typedValue(field, typed) : undefined), { isVerbatim: true, group: id });
-    else
-      change(
-        panel,
-        name === "text" ? (text, holder) => withoutLostWords(text, edit(text, holder), holder.path) : edit,
-        id,
-      );
+    else run(keepingOverlays(command), { isVerbatim: true, group: id });
     setTyping({ typed, step: store.present.value.id, written, branch });
   }
   function endTyping(): void {
@@ -389,7 +395,7 @@ export function Property({
           {label}
         </label>
         {range?.minimum === 0 && range.maximum === 1 && <small>0 to 1</small>}
-        {moment && <small title="A change sets a keyframe at the playhead.">◆</small>}
+        {moment && <small title="Keyframes animate it. This is its value at the playhead.">◆</small>}
         {inner.length === 1 && <OriginMark path={selected} name={moment ? "keyframes" : name} />}
         {field.isInherited && !isSet && <small>inherited</small>}
         <span class="actions" data-prominent={isContent}>

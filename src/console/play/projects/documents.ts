@@ -3,6 +3,7 @@ import { batch, effect, signal } from "@preact/signals";
 import { asApiError } from "../../shared/api";
 import { type Values, compositionOf, typeFirst, valueAt } from "../document/composition";
 import { STILL_TIME } from "../document/requests";
+import { without } from "../document/values";
 import { expanded } from "../state/preview";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -36,7 +37,7 @@ function remember(): void {
   if (isSigningOut) return;
   const { id, isStored } = unsaved.keep(work);
   isKept.value = isStored;
-  const entry: Entry = { id, origin, entered: work ? {} : entered };
+  const entry: Entry = { id, origin, entered: work ? {} : without(entered, store.viewVariables.value) };
   // Browsers limit the rate of these calls.
   if (JSON.stringify(entry) !== JSON.stringify(history.state)) history.replaceState(entry, "", urlOf(origin.project));
   document.title = `${work ? "• " : ""}${store.title.value ?? "Untitled"} – framelane playground`;
@@ -62,6 +63,7 @@ function show({ origin, text, entered }: unsaved.Work, stored?: unsaved.Unsaved)
     ui.time.value = typeof time === "number" ? time : elements?.length ? OPENING_SECONDS : 0;
     ui.batch.value = undefined;
     ui.typing.value = undefined;
+    ui.keyframing.value = undefined;
     ui.message.value = {};
     ui.closeDialog();
     ui.showPane("Variables");

@@ -7,7 +7,7 @@ import { run, settled } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { breakage, checkChanges } from "./breakage";
-import { changedDefaults, shownOnly, withDefault } from "./saving";
+import { type Change, changedDefaults, shownOnly, withDefault } from "./saving";
 
 export interface Version {
   base: string;
@@ -149,11 +149,13 @@ async function create(name: string, text: string): Promise<store.Opened> {
   return { id, name, version };
 }
 
-function announceSaved(version: number, defaults: string[]): void {
+function announceSaved(version: number, defaults: string[], changes: Change[]): void {
   const saved = [`Saved version ${version}.`, ...defaults.map((name) => `${wordsOf(name)} has a new default.`)].join(
     " ",
   );
-  const shown = shownOnly(store.composition.value ?? {}, store.entered.value);
+  const shown = shownOnly(store.composition.value ?? {}, store.entered.value).filter(({ name }) =>
+    changes.some((change) => change.name === name),
+  );
   if (!shown.length) return ui.tell(saved);
   const names = listOf(shown.map(({ name }) => wordsOf(name)));
   const offers = shown.map((change) => ({
@@ -164,7 +166,7 @@ function announceSaved(version: number, defaults: string[]): void {
     },
   }));
   ui.tell(
-    `${saved} A call or a later batch does not get the shown ${names} unless it sends ${shown.length > 1 ? "them" : "it"}.`,
+    `${saved} What you entered for ${names} is only an example: API calls and later batches use the default.`,
     offers,
   );
 }
@@ -190,7 +192,7 @@ export function save(name?: string, replaced?: Version): Promise<void> {
     batch(() => {
       if (store.toSave.value.text === text) store.amend({ text, group: undefined });
       store.setOrigin({ base: text, project });
-      announceSaved(project.version, saved ? changedDefaults(saved, parse(text)) : []);
+      announceSaved(project.version, saved ? changedDefaults(saved, parse(text)) : [], changes);
     });
   });
 }

@@ -140,7 +140,7 @@ async function commandFor(file: File, upload: Upload, target: Target): Promise<C
 }
 
 /** The sources that name a file on someone's disk, as the CLI accepts them. */
-function localPaths(text: string): string[] {
+export function localPaths(text: string): string[] {
   const composition = compositionOf(text);
   const paths = new Set<string>();
   visit(text, {

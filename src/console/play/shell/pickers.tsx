@@ -141,6 +141,10 @@ export function TransitionPicker({
   const [isForAll, setForAll] = useState(false);
   const siblings = cuts.filter((other) => parentOf(other.to.path) === parentOf(to.path));
   const [outgoing, incoming] = [from, to].map(({ path }) => labelOf(elementsOf(composition).get(path)));
+  const joinsScenes = [from, to].every(({ path }) => elementsOf(composition).get(path)?.type === "scene");
+  const ordered = names.toSorted((one, other) =>
+    joinsScenes ? Number(other === "morph") - Number(one === "morph") : 0,
+  );
   function apply(type: unknown): void {
     const fields = {
       type,
@@ -160,7 +164,7 @@ export function TransitionPicker({
     });
   }
   return (
-    <Picker title="Transition" choices={catalogue("transitions", names)} onPick={apply} onClose={onClose}>
+    <Picker title="Transition" choices={catalogue("transitions", ordered)} onPick={apply} onClose={onClose}>
       <div class="row options">
         <span class="muted">
           From “{outgoing}” to “{incoming}”, at {to.start.toFixed(2)} s

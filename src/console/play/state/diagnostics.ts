@@ -7,6 +7,9 @@ import { steps } from "../document/composition";
 export type Diagnostic = Mark & { code?: string };
 export type Violation = Problem & { severity: string; suggestion?: string | null };
 
+/** The server's advice on a local path is for callers of the API. */
+const LOCAL_FILE = /^.*not "(.*)"; to use a local file.*?uploads them\)/s;
+
 export function syntaxError(text: string): Diagnostic | undefined {
   const errors: ParseError[] = [];
   parseTree(text, errors, { disallowComments: true });
@@ -22,7 +25,8 @@ export function locate(text: string, violations: Violation[]): Diagnostic[] {
   if (!root) return [];
   // The copies of a repeated element share a path.
   const distinct = new Map(violations.map((violation) => [`${violation.path} ${violation.message}`, violation]));
-  return [...distinct.values()].map(({ code, path, severity, message, suggestion }) => {
+  return [...distinct.values()].map(({ code, path, severity, message: served, suggestion }) => {
+    const message = served.replace(LOCAL_FILE, "needs the file $1; drop it on this page");
     let node = root;
     // A value of the form is marked at its declaration.
     const location = steps(path ?? "");

@@ -45,6 +45,7 @@ function bound(command: Command, { isWholeText }: Options): (text: string) => At
     selection: store.selection.value,
     time,
     earlier: store.earlier.value,
+    isKeyframing: ui.keyframing.value === store.selected.value,
   };
   const viewpoint = store.viewpoint.value;
   const coverage = { shapes: viewpoint.shapes, reach: ui.reach.value };
@@ -138,7 +139,7 @@ function announce({ note, offers = [] }: Edit): void {
       run(command, { reveals: true });
     },
   }));
-  ui.message.value = { note, offers: buttons };
+  ui.message.value = { note, offers: buttons, isOfEdit: true };
 }
 
 /** Makes one undo step of a command, or throws. */
@@ -164,6 +165,8 @@ function commit(command: Command, options: Options): Edit {
     isReconciling.value = true;
     reconciling = reconcile();
   }
+  if (edit.startsKeyframing) ui.keyframing.value = edit.selected;
+  else if (!keepsSelection) ui.keyframing.value = undefined;
   if (edit.typing) ui.typing.value = edit.typing;
   if (edit.time !== undefined) ui.time.value = edit.time;
   return edit;
@@ -223,6 +226,9 @@ export function travel(direction: "undo" | "redo"): void {
 
 export function select(selection: string[]): void {
   batch(() => {
+    const path = selection.at(-1);
+    if (path && path !== ui.keyframing.value) ui.keyframing.value = undefined;
+    if (path && !store.selection.value.includes(path) && ui.message.value.isOfEdit) ui.message.value = {};
     store.amend({ selection, group: undefined });
     ui.side.value = selection.length ? "Properties" : "Variables";
   });

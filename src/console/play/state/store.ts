@@ -6,7 +6,7 @@ import { keptIn } from "../document/kept";
 import { type Kept, effective } from "../document/layers";
 import type { Known } from "../document/layout";
 import { shapesOf } from "../document/shapes";
-import { rowValues, valuesOf, withoutStaleCaptions } from "../document/values";
+import { rowValues, valuesOf, without, withoutStaleCaptions } from "../document/values";
 import { withEntered } from "../projects/saving";
 import { batch, copyIndex, time } from "./ui";
 
@@ -96,8 +96,14 @@ export const composition = computed(() => written.value && effective(written.val
 export const elements = computed(() => elementsOf(composition.value));
 export const selection = computed(() => present.value.selection.filter((path) => elements.value.has(path)));
 export const selected = computed(() => selection.value.at(-1) ?? "");
+/** The variable that chooses the shape in view is no part of the design, if that has a shape to open in. */
+export const viewVariables = computed(() => {
+  const { variable = "", all = [] } = shapes.value ?? {};
+  const declared = template.value?.variables?.[variable];
+  return all.length > 1 && (declared?.example ?? declared?.default) !== undefined ? [variable] : [];
+});
 /** What Save would store. */
-export const toSave = computed(() => withEntered(text.value, entered.value));
+export const toSave = computed(() => withEntered(text.value, without(entered.value, viewVariables.value)));
 export const isUnsaved = computed(() => toSave.value.text !== origin.value.base);
 
 function update(fields: Partial<State>): void {

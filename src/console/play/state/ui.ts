@@ -11,6 +11,8 @@ export interface Message {
   note?: string;
   offers?: { label: string; accept: () => void }[];
   error?: ApiError;
+  /** It goes when another element is selected. */
+  isOfEdit?: boolean;
 }
 
 /** The playhead, in seconds. */
@@ -23,6 +25,8 @@ export const reach = signal<Reach>("automatic");
 export const typing = signal<string>();
 /** The keyframe that was clicked last. It is chosen until the selection, the document or the playhead changes. */
 export const keyframe = signal<{ step: object; time: number }>();
+/** The path of the element whose keyframes the user is setting, until another is selected. */
+export const keyframing = signal<string>();
 export const dialog = signal<JSX.Element>();
 /** The outcome of the last action. */
 export const message = signal<Message>({});

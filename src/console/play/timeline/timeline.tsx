@@ -17,6 +17,7 @@ import type { Layout } from "../document/layout";
 import { isShortcut } from "../shell/shortcuts";
 import * as dispatch from "../state/dispatch";
 import { isCurrent } from "../state/preview";
+import { shownLabel } from "../state/shown";
 import * as store from "../state/store";
 import { tell } from "../state/ui";
 import { type Pointer, useDrag } from "../widgets/drag";
@@ -195,7 +196,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
           <Icon name={iconOf(element.type)} />
         )}
         <button aria-current={path === selected && !others.length} onClick={() => dispatch.focus(path)}>
-          {others.length && element.type !== "text" ? "Clips" : labelOf(element)}
+          {others.length && element.type !== "text" ? "Clips" : shownLabel(path)}
         </button>
       </div>
     );
@@ -220,7 +221,7 @@ export function Timeline({ roles, composition, layout, time, onSeek, onCut }: Ti
         onDblClick={() => editWords(span.path)}
       >
         {footage && <Thumb url={asText(footage.source_url)} at={Number(footage.in_point) || 0} />}
-        <span class="clipped">{isMoved ? `${(end - start).toFixed(2)} s` : labelOf(element)}</span>
+        <span class="clipped">{isMoved ? `${(end - start).toFixed(2)} s` : shownLabel(span.path)}</span>
         {itemsOf(element.motion).length > 0 && <Icon name="motion" />}
         {audio && (
           <Waveform
