@@ -2,10 +2,11 @@
 import { type JSONPath, visit } from "jsonc-parser";
 import { type Composition, type Values, asText, isTemplate, parse, steps, valueAt } from "../document/composition";
 import { type Field, amountOf, isExpression } from "../document/fields";
+import { AXES } from "../document/geometry";
 import { withValue } from "../document/json";
 import { wordsOf } from "../document/labels";
-import { DEFAULT_FONT_SIZE, toPixels } from "../document/lengths";
-import type { Placement } from "../document/placement";
+import { DEFAULT_FONT_SIZE, quantity, toPixels } from "../document/lengths";
+import { type Placement, SIZE } from "../document/placement";
 import type { Edit } from "./command";
 
 /** The fields of an element that take a `text` variable. */
@@ -111,6 +112,21 @@ export function fitFields({ box, element, layout, outline }: Placement): Values 
   );
   const limit = toPixels(element.max_width, box.container[0] ?? 0, layout) ?? Infinity;
   return room < limit ? { ...fields, max_width: `${Math.ceil((100 * room) / layout.width)}vw` } : fields;
+}
+
+/** The fields that keep any picture, whole, within the box that this one has. */
+export function pictureFields({ element, layout, stated, size, animated }: Placement): Values {
+  const open = AXES.filter((axis) => stated[axis] === "auto");
+  if (!open.length || SIZE.some((side) => animated.includes(side))) return {};
+  const sides = open.map((axis): [string, unknown] => {
+    // In the other side's measure, the box keeps its proportions on another canvas.
+    const other = quantity(stated[axis ? 0 : 1])?.unit ?? "vmin";
+    const relative = axis ? "vw" : "vh";
+    const unit = other === "%" ? relative : other || "px";
+    const amount = Number((size[axis] / (toPixels(`1${unit}`, 0, layout) ?? 1)).toFixed(2));
+    return [SIZE[axis], unit === "px" ? amount : `${amount}${unit}`];
+  });
+  return { ...Object.fromEntries(sides), fit: element.fit ?? "contain" };
 }
 
 /** The names of variables and parameters, of `let` and `repeat` at any depth, and of the expression language. */

@@ -10,15 +10,17 @@ import {
   declared,
   fitFields,
   nameOf,
+  pictureFields,
   suitableNames,
   takenNames,
   withPlaceholder,
   withTypedVariables,
 } from "../commands/declare";
-import { parse, pathOf, steps, unusedName } from "../document/composition";
+import { FOOTAGE } from "../document/clips";
+import { elementsOf, parse, pathOf, steps, unusedName } from "../document/composition";
 import { withFields } from "../document/json";
 import { listOf } from "../document/labels";
-import { placementsOf } from "../document/placement";
+import { SIZE, placementsOf } from "../document/placement";
 import { withTwinsRestyled } from "../document/twins";
 import { focus, run, runOrThrow } from "../state/dispatch";
 import * as store from "../state/store";
@@ -30,6 +32,18 @@ function withFit(context: Context, text: string, path: string): string {
   return withFields(text, steps(path), placement ? fitFields(placement) : { text_fit: "shrink" });
 }
 
+/** Makes a picture at `holder` whose size follows its source keep the space that it has before the command. */
+function withPictureBox(context: Context, text: string, holder: string): string {
+  const composition = parse(context.text);
+  const [path = "", element] = [...elementsOf(composition)].find(([path]) => pathOf(steps(path)) === holder) ?? [];
+  if (!element || !FOOTAGE.includes(element.type)) return text;
+  // Only in a layout is a size `auto` by default.
+  const isNested = steps(path).length > 2;
+  if (!SIZE.some((side) => element[side] === "auto" || (isNested && element[side] === undefined))) return text;
+  const placement = placementsOf(composition, layoutOf(context)).find(({ box }) => box.path === path);
+  return placement ? withFields(text, steps(path), pictureFields(placement)) : text;
+}
+
 /** `paths` are those of the objects that have the field, in each selected element. */
 function bind([path = "", ...others]: string[], name: string, declaration: Declaration): Command {
   return (context) => {
@@ -39,6 +53,11 @@ function bind([path = "", ...others]: string[], name: string, declaration: Decla
       ? withPlaceholder(context.text, path, name, declaration)
       : declared(context.text, path, name, declaration).text;
     const text = others.reduce((text, other) => withPlaceholder(text, other, name, declaration), first);
+    if (declaration.field === "source_url") {
+      const boxed = [path, ...others].reduce((text, one) => withPictureBox(context, text, one), text);
+      const note = boxed === text ? undefined : "Other pictures stay within this one's box.";
+      return { text: withTwinsRestyled(context.text, boxed, selected, selection), selected, note };
+    }
     if (declaration.field !== "text" || path !== pathOf(steps(selected)))
       return { text: withTwinsRestyled(context.text, text, selected, selection), selected };
     const fitted = withFit(context, text, selected);
