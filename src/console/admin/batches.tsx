@@ -65,8 +65,8 @@ function Details({ batch, nodes }: { batch: Batch; nodes?: NodeList }): JSX.Elem
   );
 }
 
-/** Heads the list of a batch's renders. */
-export function BatchSummary({ id }: { id: string }): JSX.Element {
+/** Heads the list of a batch's renders. `listed` counts those that have not failed or been cancelled, if the list is whole. */
+export function BatchSummary({ id, listed = Infinity }: { id: string; listed?: number }): JSX.Element {
   const resource = useBatch(id);
   const nodes = usePoll<NodeList>("admin/v1/nodes").data;
   return (
@@ -82,7 +82,18 @@ export function BatchSummary({ id }: { id: string }): JSX.Element {
             </div>
             <BatchActions batch={batch} />
           </div>
-          <small class="muted">Rows that a retry has kept are listed under the batch that rendered them.</small>
+          {batch.project && (
+            <p>
+              Project {batch.project.id}, version {batch.project.version}
+            </p>
+          )}
+          <small class="muted">
+            Row numbers count the batch's rows, without a file's header and blank rows.
+            {!isActive(batch.status) &&
+              !batch.purged &&
+              batch.rows.completed > listed &&
+              " Rows that a retry has kept are listed under the batch that rendered them."}
+          </small>
         </section>
       )}
     </Loaded>

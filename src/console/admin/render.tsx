@@ -74,7 +74,7 @@ export function RenderDetail({ id }: { id: string }): JSX.Element {
           </header>
           {job.batch && (
             <p>
-              Row {job.batch.row} of {batchLink(job.batch.id)}.{" "}
+              Row {job.batch.row} of {batchLink(job.batch.id)}, not counting a file's header and blank rows.{" "}
               {["failed", "cancelled"].includes(job.status) &&
                 isActive(batch.data?.status) &&
                 "It can be retried once the batch has finished or is cancelled."}

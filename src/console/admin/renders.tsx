@@ -45,6 +45,8 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
   const batchId = query.get("batch_id");
   // Without a quorum each download first waits for a leader, and a page of thumbnails would hold up the polls.
   const hasQuorum = useContext(HasQuorum);
+  const whole = query.size === 1 && !jobs.data?.next_cursor ? jobs.data?.data : undefined;
+  const listed = whole?.filter(({ status }) => !["failed", "cancelled"].includes(status)).length;
   return (
     <>
       <div class="row" role="search">
@@ -58,7 +60,7 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
         <input aria-label="Workspace" placeholder="Workspace" {...filter(query, "workspace")} />
         <StatusFilter query={query} name="state" statuses={STATUSES} />
       </div>
-      {batchId && <BatchSummary key={batchId} id={batchId} />}
+      {batchId && <BatchSummary key={batchId} id={batchId} listed={listed} />}
       <Loaded resource={jobs}>
         {({ data, next_cursor }) => (
           <>
@@ -76,7 +78,7 @@ export function Renders({ query }: { query: URLSearchParams }): JSX.Element {
                     <div>
                       <FileName job={job} />
                       {jobLink(job)}
-                      {batchId && job.batch && <div class="muted summary">Row {job.batch.row}</div>}
+                      {batchId && job.batch && <div class="muted summary">Batch row {job.batch.row}</div>}
                       <Metadata of={job.render} />
                     </div>
                   </div>

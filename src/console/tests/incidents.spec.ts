@@ -49,6 +49,7 @@ test("a failed row names its file, and its retry ends in a complete batch", asyn
   expect(await questionOf(page, button(page, "Retry batch"))).toContain("keeps its 1 completed row");
   const summary = page.getByRole("region", { name: "Batch" });
   await expect(summary).toContainText("completed2 of 2 completed");
+  await expect(summary).toContainText("Rows that a retry has kept");
   await expect(summary.getByRole("button")).toHaveCount(0);
   await audit(page);
   const retry = await summary.locator("code").textContent();
