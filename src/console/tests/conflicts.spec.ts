@@ -53,6 +53,7 @@ test("unsaved work outlasts another version, and replaces it only on request", a
   await edit(page, "Idea");
   await page.getByTitle("Earlier versions").click();
   await button(page.getByRole("dialog"), "Version 1").click();
+  await expect(page.getByTitle("Earlier versions")).toHaveText(/^Version 1 of \d$/);
   await expect(rows(page)).toHaveText(["First"]);
   await page.reload();
   await expect(rows(page)).toHaveText(["First"]);

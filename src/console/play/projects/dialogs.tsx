@@ -159,7 +159,7 @@ function VersionImage({ id, version }: { id: string; version: number }): JSX.Ele
 export function Versions({ project: { id, version: newest } }: { project: store.Opened }): JSX.Element {
   const action = useAction(ui.closeDialog);
   return (
-    <Dialog title="Versions" onClose={ui.closeDialog}>
+    <Dialog title="Earlier versions" onClose={ui.closeDialog}>
       <Alert error={action.error} />
       <div class="choices" data-kind="Versions">
         {Array.from({ length: Math.min(VERSIONS, newest) }, (_, age) => newest - age).map((version) => (

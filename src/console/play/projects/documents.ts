@@ -9,7 +9,7 @@ import * as store from "../state/store";
 import * as ui from "../state/ui";
 import example from "./example.json";
 import * as unsaved from "./unsaved";
-import { conflict, fetchProject, replaceText, synchronise, watchOtherTabs } from "./versions";
+import { conflict, earlier, fetchProject, replaceText, synchronise, watchOtherTabs } from "./versions";
 
 export const STARTER = JSON.stringify(example, null, 2);
 /** By then, most entrances have ended. */
@@ -125,8 +125,9 @@ export async function openNewest(): Promise<void> {
 }
 
 export async function openEarlier(id: string, version: number): Promise<void> {
-  const { base } = await fetchProject(id, version);
+  const { base, project } = await fetchProject(id, version);
   if (store.origin.value.project?.id !== id) return;
+  earlier.value = { base, project: { ...project, version } };
   const note = `This is version ${version}. Save makes it the newest.`;
   if (store.isUnsaved.value) openVersion(store.origin.value, base, note);
   else replaceText(base, `${note} Undo brings back what you had.`);

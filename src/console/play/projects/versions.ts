@@ -28,6 +28,16 @@ export const conflict = computed(() => {
     : undefined;
 });
 
+/** The earlier version that was opened last. */
+export const earlier = signal<Version>();
+
+/** It names an earlier version for as long as the document is that one. */
+export function versionLabel({ id, version }: store.Opened): string {
+  const { base, project } = earlier.value ?? {};
+  const isShown = project?.id === id && base === store.text.value && store.isUnsaved.value;
+  return isShown ? `Version ${project.version} of ${version}` : `Version ${version}`;
+}
+
 export async function fetchProject(id: string, number?: number): Promise<Version> {
   const path = `v1/projects/${encodeURIComponent(id)}?view=full${number ? `&version=${number}` : ""}`;
   const { name, version, render_request } = await request<Project>("GET", path);

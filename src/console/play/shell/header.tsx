@@ -8,6 +8,7 @@ import { SIZES } from "../inspector/properties";
 import { Projects, Versions, confirmRemoval, saveOrAsk, showRename, showSaveAs } from "../projects/dialogs";
 import { STARTER, forgetWorkspace, open } from "../projects/documents";
 import { UseTemplate } from "../projects/use-template";
+import { versionLabel } from "../projects/versions";
 import { travel } from "../state/dispatch";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -133,7 +134,7 @@ export function Header(): JSX.Element {
             title="Earlier versions"
             onClick={() => (ui.dialog.value = <Versions project={project} />)}
           >
-            Version {project.version}
+            {versionLabel(project)}
           </button>
         )}
         {store.isUnsaved.value && <span class="badge warn">Unsaved</span>}
