@@ -156,7 +156,7 @@ test.describe(() => {
     await dropRows(page, "price\n5");
     await button(page, "Start 1 render").waitFor();
     expect(await submitted("batches", dialog.getByLabel("Deliver"))).toEqual(delivery);
-    await expect(dialog).toContainText("Nothing was queued.");
+    await expect(dialog).toContainText("The batch can start once the problems below are solved.");
     await submitted("batches", dialog.getByLabel("Deliver"));
     expect(await submitted("batches", button(page, "Start 1 render"))).toEqual({ metadata: { playground: "render" } });
   });

@@ -98,7 +98,7 @@ test("a CSV file is matched with its photos, and asks for those that are missing
   await replace(page, { ...title(), variables, elements: [{ ...IMAGE, source_url: "{{photo}}" }] });
   const dropped = [square(cafe, "red"), file("rows.csv", Buffer.from(rows, "latin1")), square("spare.svg", "lime")];
   await page.locator("[type=file]").setInputFiles(dropped);
-  await expect(dialog).toContainText("Nothing was queued.");
+  await expect(dialog).toContainText("The batch can start once the problems below are solved.");
   await expect(dialog).toContainText("rows.csv names 1 file that you have not added: shots/b.svg.");
   await expect(dialog).toContainText("No cell of a media column names spare.svg.");
   await expect(dialog).not.toContainText("/v1/uploads");

@@ -69,12 +69,12 @@ test.describe(() => {
       elements: [{ type: "image", source_url: "{{photo}}", duration: 0.1 }],
     });
     await dropRows(page, rows("media/absent.jpg"));
-    await expect(page.getByRole("dialog")).toContainText("rows[0].photo");
-    await expect(page.getByRole("dialog")).not.toContainText("rows[1].photo");
+    await expect(page.getByRole("dialog")).toContainText("Row 2, column “photo”");
+    await expect(page.getByRole("dialog")).not.toContainText("Row 3, column “photo”");
     await page.getByRole("button", { name: "Close" }).click();
     await dropRows(page, rows("media/photo-1.jpg"));
     await page.getByRole("button", { name: "Start 2 renders" }).click();
-    await expect(page.getByRole("listitem")).toHaveText(["1. JoséDownload", "2. RenéeDownload"]);
+    await expect(page.getByRole("listitem")).toHaveText(["Row 2: JoséDownload", "Row 3: RenéeDownload"]);
   });
 });
 

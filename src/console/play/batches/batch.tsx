@@ -1,21 +1,32 @@
 /** Validates a CSV file, shows its proofs and starts its batch. */
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, type BatchDryRun, type BatchDryRunRow, type Problem, asApiError } from "../../shared/api";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import {
+  type ApiError,
+  type BatchDryRun,
+  type BatchDryRunRow,
+  type BatchHeader,
+  type Problem,
+  asApiError,
+} from "../../shared/api";
 import { Alert, Dialog, Problems } from "../../shared/components";
 import { plural } from "../../shared/format";
 import { useAction } from "../../shared/hooks";
-import { isAudio } from "../document/composition";
+import { type Composition, isAudio } from "../document/composition";
 import { listOf } from "../document/labels";
 import { deliveryFields, undelivered } from "../document/requests";
 import { without } from "../document/values";
+import * as store from "../state/store";
 import { onProgress, task, tasks, uploading } from "../state/ui";
+import { browse } from "../widgets/media";
 import { NamedValue } from "../widgets/value";
 import { Warnings } from "../widgets/warnings";
 import { allInFileTerms, isMediaCell } from "./advice";
+import { BlankCells } from "./blank-cells";
+import { type Blank, blanksOf, unsharedBy, withBlankRules } from "./blanks";
 import { Columns, Grouping, HeaderRow } from "./columns";
 import { Grid } from "./grid";
-import { type Choices, NO_CHOICES, filledBy } from "./mapping";
+import { type Choices, NO_CHOICES, carriedOver, filledBy } from "./mapping";
 import { Matches } from "./matches";
 import { useProofs } from "./proofs";
 import { type Proof, severityOf } from "./ranking";
@@ -43,7 +54,8 @@ interface DryRun extends Reading {
 /** An equal template with equal values keeps its dry run, and so its proofs. Another `attempt` repeats it. */
 function useDryRun(input: BatchInput, options: BatchOptions, attempt: number): DryRun {
   const { rows } = input;
-  const key = JSON.stringify([input.template, input.shared, options, attempt]);
+  // The rules for blank cells are part of the input.
+  const key = JSON.stringify([input.template, input.shared, { ...options, blanks: undefined }, attempt]);
   const [state, setState] = useState<DryRun & { key?: string; rows?: Rows }>(UNREAD);
   const known = { header: state.header, media: state.media };
   useEffect(() => {
@@ -62,14 +74,38 @@ function useDryRun(input: BatchInput, options: BatchOptions, attempt: number): D
   return state.key === key && state.rows === rows ? state : known;
 }
 
-function statusOf(checked: BatchDryRun | undefined, proofs: Proof[]): string {
+/** The latest choices for a file of a document. They outlast the dialog. */
+let remembered: { serial: number; names: string[]; choices: Choices } | undefined;
+
+/** Restores the choices for the previous file once the header is known, and remembers those for this one. */
+function useRemembered(
+  template: Composition,
+  header: BatchHeader | undefined,
+  choices: Choices,
+  onRestore: (choices: Choices) => void,
+): void {
+  const serial = store.serial.value;
+  useLayoutEffect(() => {
+    if (!header || choices !== NO_CHOICES || remembered?.serial !== serial) return;
+    const restored = carriedOver(remembered.choices, remembered.names, header, template);
+    if (restored) onRestore(restored);
+  }, [!header]);
+  useLayoutEffect(() => {
+    if (header && choices !== NO_CHOICES && header.file_row === (choices.headerRow ?? header.file_row))
+      remembered = { serial, names: header.columns.map(({ name }) => name), choices };
+  }, [header, choices]);
+}
+
+function statusOf(checked: BatchDryRun | undefined, proofs: Proof[], blanks: Blank[]): string {
   if (!checked) return "Validating…";
-  if (!checked.valid) return "Nothing was queued.";
+  if (!checked.valid) return "The batch can start once the problems below are solved.";
   const skipped = checked.invalid_rows?.length;
   const excluded = checked.excluded_count ? ` The condition excludes ${plural(checked.excluded_count, "row")}.` : "";
   const hasFailure = proofs.some((proof) => severityOf(proof) === "failure");
-  if (skipped) return `The batch skips ${plural(skipped, "invalid row")}.${excluded}`;
-  return (hasFailure ? "The cells are valid, but not every row could be drawn." : "Every row is valid.") + excluded;
+  const unchecked = blanks.some(({ rule }) => !rule) ? " Check what the blank cells become." : "";
+  if (skipped) return `The batch skips ${plural(skipped, "invalid row")}.${excluded}${unchecked}`;
+  if (hasFailure) return `The cells are valid, but not every row could be drawn.${excluded}${unchecked}`;
+  return `${unchecked ? "Some rows take a value that is not in the file." : "Every row is valid."}${unchecked}${excluded}`;
 }
 
 interface BatchProps {
@@ -77,7 +113,7 @@ interface BatchProps {
   /** While a row is open, the dialog keeps its proofs. */
   isHidden: boolean;
   onOpen: (proof: Proof) => void;
-  /** Adds media that the cells name. */
+  /** Adds media that the cells name, or replaces the file. */
   onFiles: (files: File[]) => void;
   onClose: () => void;
   /** The progress or failure of `onFiles`. */
@@ -93,17 +129,20 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
   const [visited, setVisited] = useState<number>();
   const [delivers, setDelivers] = useState(false);
   const action = useAction();
-  const submitted = delivers ? input : { ...input, template: undelivered(template, "render") };
+  const ruled = withBlankRules(input, options.blanks);
+  const submitted = delivers ? ruled : { ...ruled, template: undelivered(ruled.template, "render") };
   const { checked, error, header, media } = useDryRun(submitted, options, attempt);
+  useRemembered(template, header, options, setOptions);
   const filled = filledBy(header, options);
   const hasProofs = !!checked?.valid && !isAudio(template);
-  const proofs = useProofs(withoutTrials(input, filled), checked, hasProofs && !isHidden && !action.isBusy && !id);
+  const proofs = useProofs(withoutTrials(ruled, filled), checked, hasProofs && !isHidden && !action.isBusy && !id);
   if (isHidden) return null;
   const source = { template, header, choices: options };
   const violations = checked?.violations ?? [];
   const failures = violations.filter(({ severity }) => severity === "error");
   const examples = header ? unfilledExamples(input, filled) : {};
-  const required = requiredCells(template, filled);
+  const required = [...requiredCells(template, filled), ...unsharedBy(options.blanks)];
+  const blanks = blanksOf(input, filled, checked, options.blanks);
   const lacksFile = ({ code, path }: Problem): boolean =>
     media.missing.length > 0 && code !== "required" && isMediaCell(template, path ?? "");
   const errors = allInFileTerms(
@@ -133,8 +172,8 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
     if (action.isBusy) return;
     setVisited(proof.row);
     // The form's value must not show in place of a blank cell.
-    const blanks = Object.fromEntries(required.map((name) => [name, null]));
-    onOpen({ ...proof, values: { ...blanks, ...proof.values } });
+    const nulls = Object.fromEntries(required.map((name) => [name, null]));
+    onOpen({ ...proof, values: { ...nulls, ...proof.values } });
   }
   return (
     <Dialog
@@ -157,7 +196,24 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
         <Running id={id} source={source} />
       ) : (
         <div class="stack review">
-          {!error && !action.error && !uploading.value && <p role="status">{statusOf(checked, proofs.all)}</p>}
+          <div class="row">
+            <div class="grow">
+              {!error && !action.error && !uploading.value && (
+                <p role="status">{statusOf(checked, proofs.all, blanks)}</p>
+              )}
+            </div>
+            <button disabled={action.isBusy} onClick={() => browse({ multiple: true }, onFiles)}>
+              Choose the file again…
+            </button>
+          </div>
+          {blanks.map((blank) => (
+            <BlankCells
+              key={blank.name}
+              blank={blank}
+              variable={template.variables?.[blank.name]}
+              onChoose={(rule) => change({ blanks: { ...options.blanks, [blank.name]: rule } })}
+            />
+          ))}
           {columns && (
             <>
               <HeaderRow {...columns} />
@@ -205,7 +261,7 @@ export function BatchDialog({ input, isHidden, onOpen, onFiles, onClose, childre
             )}
           <ShownValues input={input} examples={examples} />
           <SharedValues
-            input={{ ...input, shared: without(input.shared, Object.keys(examples)) }}
+            input={{ ...input, shared: without(ruled.shared, Object.keys(examples)) }}
             rows={checked?.rows ?? []}
             required={required}
           />

@@ -70,6 +70,15 @@ export function Grid({ source, proofs, extremes, visited, onOpen }: GridProps): 
   );
 }
 
+function reasonOf({ kind, column, size }: BatchExtreme, { template }: Source): string {
+  const [name = "", field] = column.split(".");
+  const variable = template.variables?.[name];
+  const type = (field ? variable?.fields?.[field] : variable)?.type;
+  if (type === "text" || type === "list")
+    return `${kind} ${column}: ${plural(size, type === "text" ? "character" : "item")}`;
+  return `${kind} ${column}: ${size}${type === "duration" ? " s" : ""}`;
+}
+
 function ratioOf(proof?: Proof): number | undefined {
   return proof?.video && proof.video.width / proof.video.height;
 }
@@ -127,7 +136,7 @@ function Card({ proof, source, general, label, extremes, onOpen }: CardProps): J
   const problems = findings
     .filter(({ severity, code }) => severity !== "note" && !general.includes(code))
     .map((finding) => inFileTerms(finding, source));
-  const reasons = extremes.map(({ kind, column, size }) => `${kind} ${column}: ${size}`);
+  const reasons = extremes.map((extreme) => reasonOf(extreme, source));
   return (
     <button class="proof" data-row={row} data-severity={severityOf(proof)} onClick={onOpen}>
       {url ? (

@@ -87,3 +87,45 @@ export function columnLabel(header: BatchHeader | undefined, column: number): st
     index < 0 ? "" : lettersOf(Math.floor(index / 26) - 1) + String.fromCodePoint(65 + (index % 26));
   return header?.columns[column]?.name.trim() || lettersOf(column);
 }
+
+/** The choices for a file whose columns had `names`, as far as they apply to another. Nothing if no name recurs. */
+export function carriedOver(
+  choices: Choices,
+  names: string[],
+  header: BatchHeader,
+  { variables }: Composition,
+): Choices | undefined {
+  const own = { file_row: header.file_row, cells: header.columns.map(({ name }) => name) };
+  const named = names.map((name) => name.trim()).filter(Boolean);
+  const recurring = (cells: string[]): number =>
+    named.filter((name) => cells.some((cell) => cell.trim() === name)).length;
+  const best = header.first_rows.reduce(
+    (best, row) => (recurring(row.cells) > recurring(best.cells) ? row : best),
+    own,
+  );
+  if (!recurring(best.cells)) return undefined;
+  // Columns of one name are told apart by their order.
+  const keysOf = (all: string[]): string[] =>
+    all.map(
+      (name, column) => `${name.trim()} ${all.slice(0, column).filter((one) => one.trim() === name.trim()).length}`,
+    );
+  const before = keysOf(names);
+  const previous = keysOf(best.cells).map((key) => before.indexOf(key));
+  const isSame = recurring(best.cells) === named.length;
+  const kept = isSame ? choices : NO_CHOICES;
+  const exists = (target: string): boolean => Object.hasOwn(variables ?? {}, variableOf(target));
+  // A new column with a variable's name fills it.
+  const taken = best === own ? matchedTargets(header, kept).filter((_, column) => previous[column] === -1) : [];
+  const mapping = previous.flatMap((old, column) => {
+    const target = choices.mapping[old];
+    const applies = target === "" || (target && exists(target) && !taken.includes(target));
+    return applies && (isSame || best.cells[column]?.trim()) ? [[column, target] as const] : [];
+  });
+  return {
+    headerRow: best.file_row,
+    mapping: Object.fromEntries(mapping),
+    formulas: Object.fromEntries(Object.entries(kept.formulas).filter(([target]) => exists(target))),
+    where: kept.where,
+    groupBy: kept.groupBy,
+  };
+}

@@ -6,7 +6,7 @@ import type { Media } from "./rows";
 
 const MAX_NAMES = 10;
 
-function listed(names: string[]): string {
+export function listed(names: string[]): string {
   const rest = names.length - MAX_NAMES;
   return names.slice(0, MAX_NAMES).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
 }

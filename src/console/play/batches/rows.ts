@@ -14,6 +14,8 @@ export interface Rows {
   file: File;
   /** The files that came with it. */
   media: File[];
+  /** The files that came with earlier tables. Its cells need not name them. */
+  earlier?: File[];
 }
 
 /** How the cells and the files match. */
@@ -100,9 +102,12 @@ export function finderOf(files: File[]): (name: string) => File | undefined {
   return (name) => exact.get(name) ?? loose.get(folded(name)) ?? stems.get(folded(name));
 }
 
-/** Uploads what `cells` name, from `files` or else from the examples. */
-export async function mediaOf(cells: BatchLocalFile[], files: File[], onProgress: OnProgress): Promise<Media> {
-  const find = finderOf(files);
+/** Uploads what `cells` name, from the files of `rows` or else from the examples. */
+export async function mediaOf(cells: BatchLocalFile[], rows: Rows, onProgress: OnProgress): Promise<Media> {
+  const files = rows.media;
+  const findOwn = finderOf(files);
+  const findEarlier = finderOf(rows.earlier ?? []);
+  const find = (name: string): File | undefined => findOwn(name) ?? findEarlier(name);
   const paths = cells
     .map(({ path, link }) => (link && !find(splitPath(path).name) ? link : path))
     .filter((path) => !WEB_URL.test(path));

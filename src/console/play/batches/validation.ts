@@ -13,6 +13,7 @@ import type { Composition, Values, Variable } from "../document/composition";
 import { without } from "../document/values";
 import type { OnProgress } from "../state/upload";
 import { inFileTerms } from "./advice";
+import type { BlankRules } from "./blanks";
 import { type Choices, NO_CHOICES, WHOLE_FILE, columnsOf, filledBy } from "./mapping";
 import { type BatchInput, type Media, NO_MEDIA, type Rows, mediaOf } from "./rows";
 
@@ -20,6 +21,7 @@ import { type BatchInput, type Media, NO_MEDIA, type Rows, mediaOf } from "./row
 const RETRY: SendOptions = { retryOn: ["rate_limited"] };
 
 export interface BatchOptions extends Choices {
+  blanks?: BlankRules;
   skipsInvalid?: boolean;
   numbersDuplicates?: boolean;
 }
@@ -95,7 +97,7 @@ export async function validate(
   }
   const assumed = fieldsOf(input, options, known);
   const first = await dryRun(assumed);
-  const media = await mediaOf(first.local_files ?? [], input.rows.media, onProgress);
+  const media = await mediaOf(first.local_files ?? [], input.rows, onProgress);
   const reading = { header: first.header ?? known.header, media };
   const fields = fieldsOf(input, options, reading);
   const checked = JSON.stringify(fields) === JSON.stringify(assumed) ? first : await dryRun(fields);

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { download } from "../../shared/api";
 import { asCsv, shapeOf, withoutColumns } from "../batches/csv";
+import { rowNumber } from "../batches/rows";
 import { changeValues } from "../commands/command";
 import type { Composition } from "../document/composition";
 import { wordsOf } from "../document/labels";
@@ -39,7 +40,7 @@ export function Form({ template, fonts }: { template: Composition; fonts: string
       </p>
       {row && (
         <fieldset class="cells" disabled>
-          <legend>Row {row.row}: edit these cells in the file</legend>
+          <legend>Row {rowNumber(row)}: edit these cells in the file</legend>
           <Fields variables={without(variables, Object.keys(editable))} location={[]} />
         </fieldset>
       )}

@@ -220,6 +220,9 @@ async function openJson(file: File): Promise<void> {
   ui.tell(missingFiles(text) ?? `Opened ${file.name}.`);
 }
 
+/** The media of a document's batches, which a corrected file still finds. */
+const batchMedia = new Map<number, File[]>();
+
 export function showBatch(rows: Rows): void {
   const template = parse(store.text.value);
   if (!template.variables) throw new Error("A batch needs variables. Select a text, and click { } beside it.");
@@ -238,7 +241,10 @@ export function addFiles(files: File[], target: Target = {}): void {
     if (json) await openJson(json);
     if (!csv) return media.length && addMedia(media, target);
     const file = csv === rows?.file ? csv : await converted(csv);
-    showBatch({ file, media: [...(rows?.media ?? []), ...media] });
+    const earlier = batchMedia.get(store.serial.value) ?? [];
+    batchMedia.clear();
+    batchMedia.set(store.serial.value, [...earlier, ...media]);
+    showBatch({ file, media: [...(file === rows?.file ? rows.media : []), ...media], earlier });
   });
 }
 
