@@ -208,7 +208,7 @@ test("a reel gets a typed title, a trim and music", async ({ page, request, medi
   await expect(page.locator(".waveform path")).toHaveAttribute("d", /V-0\.[3-9]/);
   await review(page, "reel");
   expect((await draft(page)).elements).toMatchObject([
-    { font_family: "Montserrat", time: 0 },
+    { font_family: "Montserrat", time: { with: "video" } },
     { out_point: expect.closeTo(Number(seconds), 1) },
     {},
     {},
