@@ -109,7 +109,7 @@ async fn an_erased_row_keeps_its_number_and_loses_its_cells_on_every_edge() {
         assert_has(
             &rows,
             200,
-            r#""row":4,"status":"failed","values":{"name":"Chloe"},"erased":false"#,
+            r#""row":4,"file_row":5,"status":"failed","values":{"name":"Chloe"},"erased":false"#,
         );
         assert_eq!(world.get(&retry).await.json()["status"], "completed");
     }
