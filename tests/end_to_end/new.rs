@@ -4,17 +4,15 @@ use std::path::Path;
 use std::process::Output;
 
 use anyhow::{Context as _, Result, ensure};
-use chaos::api::{Api, list};
-use chaos::origin::Origin;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
 use crate::support::server::{cli, node, shared_turn};
 
-const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples");
-const RATIOS: [&str; 3] = ["9:16", "1:1", "16:9"];
+pub(super) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/examples");
+pub(super) const RATIOS: [&str; 4] = ["9:16", "4:5", "1:1", "16:9"];
 /// Each template, and the models that it needs.
-const TEMPLATES: [(&str, &[&str]); 17] = [
+pub(super) const TEMPLATES: [(&str, &[&str]); 17] = [
     ("launch", &[]),
     ("trip", &[]),
     ("kinetic-type", &[]),
@@ -185,46 +183,6 @@ async fn no_label_of_the_chart_shrinks_by_itself() -> Result<()> {
         }
         assert_eq!(digests[0], digests[1], "{ratio}");
     }
-    Ok(())
-}
-
-/// The `low_contrast` warnings of a template with all its examples, in any of its scenes.
-async fn low_contrast(api: &Api, template: &str, brand_color: &str) -> Result<Vec<Value>> {
-    let mut request: Value = serde_json::from_str(template)?;
-    request["variables"]["brand_color"]["example"] = json!(brand_color);
-    request["width"] = json!(270);
-    request["height"] = json!(270);
-    request["variables"]["ratio"]["example"] = json!("1:1");
-    request["layout"] = json!(true);
-    let body = Some(request.to_string());
-    let preview = api.request("POST", "/v1/preview", &[], body).await?;
-    ensure!(preview.status == 200, "{}", preview.body);
-    let mut warnings = list(&preview.body["warnings"]).to_vec();
-    warnings.retain(|warning| warning["code"] == "low_contrast");
-    Ok(warnings)
-}
-
-#[tokio::test]
-async fn no_brand_color_gives_low_contrast() -> Result<()> {
-    let _turn = shared_turn().await?;
-    let origin = Origin::start(Path::new(EXAMPLES).join("media")).await?;
-    // The templates share their media.
-    let node = node().with("CACHE__MAX_BYTES", &"1 GiB").start().await?;
-    let api = node.api()?;
-    let read = |name: &str| {
-        std::fs::read_to_string(format!("{EXAMPLES}/{name}.json"))
-            .map(|template| template.replace("media/", &origin.url("")))
-    };
-    for (name, _) in TEMPLATES {
-        let template = read(name)?;
-        for color in ["white", "black", "#ffd400", "#808080", "navy"] {
-            let warnings = low_contrast(&api, &template, color).await?;
-            ensure!(warnings.is_empty(), "{name} in {color}: {warnings:?}");
-        }
-    }
-    let fixed_accent = read("quiz")?.replace("{{accent}}", "#fde047");
-    let warnings = low_contrast(&api, &fixed_accent, "#ffd400").await?;
-    ensure!(!warnings.is_empty(), "yellow on yellow is not reported");
     Ok(())
 }
 

@@ -141,7 +141,7 @@ fn the_author_of_a_short_quote_is_shown_for_three_seconds() {
 }
 
 /// The expansion, with examples for the required values that are missing.
-fn with_examples(name: &str, mut values: Value) -> Value {
+pub(super) fn with_examples(name: &str, mut values: Value) -> Value {
     let template = template(name);
     for (name, variable) in template["variables"].as_object().unwrap() {
         if variable.get("default").is_none() && values[name].is_null() {

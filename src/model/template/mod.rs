@@ -1,6 +1,8 @@
 //! Templates: compositions with `variables`. They are expanded before validation, so workers and caches never see one.
 
 mod blank_items;
+#[cfg(test)]
+mod brand_tests;
 mod budget;
 #[cfg(test)]
 mod built_in_tests;

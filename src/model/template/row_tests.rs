@@ -7,7 +7,7 @@ use super::tests::{assert_violation, expand};
 use super::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
 use crate::composition::{Dialect, Violation, Warning};
 
-const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples");
+pub(super) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/examples");
 const LOCALES: [&str; 10] = [
     "en-US", "de-DE", "fr-FR", "es-ES", "pt-BR", "de-CH", "en-IN", "sv-SE", "tr-TR", "nl-NL",
 ];
