@@ -265,7 +265,8 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await showTab(page, "Elements");
   await row(page, "Product unless").click();
   const expected = await draft(page);
-  expected.elements[2].elements[1].elements.reverse();
+  const offer = expected.elements[2].elements[0].elements.find(({ name }) => name === "Offer");
+  offer.elements.find(({ name }) => name === "Heading").elements.reverse();
   await row(page, "Product unless").dragTo(row(page, "Part"), { targetPosition: { x: 150, y: 3 } });
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [

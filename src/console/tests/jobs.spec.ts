@@ -145,6 +145,8 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
     '<svg xmlns="http://www.w3.org/2000/svg" width="90" height="30"><path d="M0 0h90L70 30H0z" fill="teal"/></svg>';
   await dropOn(field(page, "Logo"), file("brand.svg", logo));
   await expect(field(page, "Logo")).toHaveText("brand.svg");
+  await field(page, "Accent color").fill("#ffd84d");
+  await settled(page);
   await review(page, "branded");
 
   const before = await box(page, "Badge").boundingBox();
@@ -174,18 +176,15 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   await field(page, "Text").fill("Water lilies");
   await box(page, /^Action$/).click();
   await field(page, "Font size").fill("5vmin");
-  await expectDraft(page).toHaveProperty(
-    "elements.2.elements.3.elements.0.font_size",
-    "{{ 5 if action|length < 12 else 4.4 if split else 3.6 }}vmin",
-  );
+  await expectDraft(page).toHaveProperty("elements.2.elements.0.elements.1.elements.3.elements.0.font_size", "5vmin");
   await review(page, "moved");
   for (let step = 0; step < 2; step++) await page.keyboard.press("Control+z");
   await box(page, /^Product$/).click();
   await expect(field(page, "Text")).toHaveValue("Scarlet hibiscus");
-  const badge = (await draft(page)).elements[3];
+  const badge = (await draft(page)).elements[2].elements[0].elements[0].elements[0];
   expect(badge.name).toBe("Badge");
   expect(badge.variants).toMatchObject([{ if: "ratio == '9:16'" }]);
-  expect(Number(/else ([\d.]+)/.exec(badge.variants[0].y)[1])).toBeGreaterThan(25);
+  expect(parseFloat(badge.variants[0].y)).toBeGreaterThan(parseFloat(badge.y) + 7.5);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });

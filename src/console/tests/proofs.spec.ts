@@ -59,11 +59,13 @@ test("entered values survive a reload, and leave the example's CSV until they ar
   await field(page, "Logo").click();
   await field(page, "Logo").clear();
   await field(page, "Product").clear();
+  await field(page, "Action").fill("Buy");
   await page.reload();
   await expect(field(page, "Brand color")).toHaveValue("navy");
   const rows = String(await downloadRows(page));
   expect(rows).toContain("Wild calla");
-  expect(rows).not.toMatch(/logo|brand_color|#/);
+  expect(rows).not.toMatch(/logo|brand_color|#|action|Order today/);
+  await page.getByTitle("Reset Action").click();
   await page.getByTitle("Reset Logo").click();
   await page.getByTitle("Reset Brand color").click();
   expect(String(await downloadRows(page))).toBe(original);

@@ -109,6 +109,20 @@ fn prices_have_decimals_only_if_one_needs_them() {
 }
 
 #[test]
+fn the_ad_strips_html_and_never_overstates_a_discount() {
+    for (price, was, expected) in [
+        (71.35, 100.0, "|-28%|"),
+        (0.71, 1.0, "|-29%|"),
+        (0.01, 100.0, "|-99%|"),
+    ] {
+        let values = json!({"product": "Salt &amp; <b>pepper</b>", "photo": "https://a.example/a.png", "currency": "USD", "price": price, "was": was});
+        let texts = shown("product-ad", &values);
+        assert!(texts.contains(expected), "{texts}");
+        assert!(texts.contains("|Salt & pepper|"), "{texts}");
+    }
+}
+
+#[test]
 fn a_question_has_two_to_four_choices_and_its_answer_is_one_of_them() {
     let mut values = json!({"title": "Quiz", "questions": [{"text": "Q", "a": "Choice", "b": "Choice", "answer": "a"}]});
     assert_eq!(shown("quiz", &values).matches("Choice").count(), 2);

@@ -179,9 +179,9 @@ fn unused_columns_are_ranked() {
 #[test]
 fn html_several_urls_and_a_leading_total_warn() {
     let cases = json!([
-        ["product-ad", "pitch", "Soft<br/>and warm", "striptags"],
-        ["product-ad", "pitch", "Salt &amp; pepper", "striptags"],
-        ["product-ad", "pitch", "R&D; a <b and b> c <3", ""],
+        ["launch", "tagline", "Soft<br/>and warm", "striptags"],
+        ["launch", "tagline", "Salt &amp; pepper", "striptags"],
+        ["launch", "tagline", "R&D; a <b and b> c <3", ""],
         ["product-ad", "photo", "https://a.example/1.jpg, https://a.example/2.jpg", "several URLs"],
         ["product-ad", "photo", "https://a.example/w_1,h_1/https://b.example/2.jpg", ""],
         ["chart", "bars", {"csv": "label,value\nTotal,3\nA,1\nB,2"}, "the total of the other rows"],
