@@ -123,6 +123,13 @@ fn the_ad_strips_html_and_never_overstates_a_discount() {
 }
 
 #[test]
+fn a_listing_without_photos_shows_its_cards() {
+    let values = json!({"address": "Quay", "price": "$1", "facts": "Loft", "contact": "Ana", "photos": []});
+    let texts = shown("property-listing", &values);
+    assert!(texts.contains("|Quay|$1|Loft|Quay|$1|Quay|"), "{texts}");
+}
+
+#[test]
 fn a_question_has_two_to_four_choices_and_its_answer_is_one_of_them() {
     let mut values = json!({"title": "Quiz", "questions": [{"text": "Q", "a": "Choice", "b": "Choice", "answer": "a"}]});
     assert_eq!(shown("quiz", &values).matches("Choice").count(), 2);
