@@ -118,7 +118,7 @@ async fn no_brand_color_gives_low_contrast() -> Result<()> {
     let node = node().with("CACHE__MAX_BYTES", &"1 GiB").start().await?;
     let api = node.api()?;
     let low_contrast = async |template: &Value, color: &str| {
-        let values = json!({"brand_color": color, "ratio": "1:1"});
+        let values = json!({"brand_color": color, "ratio": "1:1", "logo": media.url("logo.svg")});
         let mut warnings = warnings(&api, template, values).await?;
         warnings.retain(|warning| warning["code"] == "low_contrast");
         anyhow::Ok(warnings)

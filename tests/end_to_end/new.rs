@@ -64,7 +64,11 @@ async fn every_copy_validates_and_previews_or_names_its_models() -> Result<()> {
         ensure!(next.contains("make speech") == needs_engine, "{next}");
         let copy = turn.bench.file(name);
         for ratio in RATIOS {
-            let line = format!("validate template.json --json --set ratio={ratio}");
+            let mut line = format!("validate template.json --json --set ratio={ratio}");
+            if name == "logo-reveal" {
+                // Any value turns off the optional examples, and it needs a logo or a name.
+                line += " --set logo=media/logo.svg";
+            }
             let report: Value = serde_json::from_str(&stdout(&copy, &line).await?)?;
             ensure!(report["warnings"] == json!([]), "{name} {ratio}: {report}");
         }
