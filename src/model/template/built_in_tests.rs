@@ -124,7 +124,8 @@ fn the_ad_strips_html_and_never_overstates_a_discount() {
 
 #[test]
 fn a_listing_without_photos_shows_its_cards() {
-    let values = json!({"address": "Quay", "price": "$1", "facts": "Loft", "contact": "Ana", "photos": []});
+    let values =
+        json!({"address": "Quay", "price": "$1", "facts": "Loft", "contact": "Ana", "photos": []});
     let texts = shown("property-listing", &values);
     assert!(texts.contains("|Quay|$1|Loft|Quay|$1|Quay|"), "{texts}");
 }
