@@ -35,16 +35,17 @@ async fn warnings(api: &Api, template: &Value, values: Value) -> Result<Vec<Valu
     Ok(warnings)
 }
 
-/// The `examples` of `variables`, with each text at its `max_length`.
-fn longest(variables: &Value, examples: &dyn Fn(&str) -> Value) -> Map<String, Value> {
+/// The `examples` of `variables`, with each text at its `max_length`. It ends in `last`, so that the items of a list differ.
+fn longest(variables: &Value, examples: &dyn Fn(&str) -> Value, last: char) -> Map<String, Value> {
     let value_of = |name: &str, variable: &Value| match variable["max_length"].as_u64() {
         Some(length) if name != "currency" => {
             let letters = WORDS.chars().cycle().take(length as usize - 1);
-            json!(String::from_iter(letters.chain(['s'])))
+            json!(String::from_iter(letters.chain([last])))
         }
         _ if variable["type"] == "list" => list(&examples(name))
             .iter()
-            .map(|item| longest(&variable["fields"], &|field| item[field].clone()))
+            .zip(('a'..='z').cycle())
+            .map(|(item, last)| longest(&variable["fields"], &|field| item[field].clone(), last))
             .collect(),
         _ => examples(name),
     };
@@ -89,7 +90,7 @@ async fn every_template_suits_three_brands_in_four_ratios_with_its_longest_value
         };
         for brand in &brands {
             for ratio in RATIOS {
-                let mut values = longest(variables, &example);
+                let mut values = longest(variables, &example, 's');
                 values.extend(
                     brand
                         .as_object()
