@@ -169,6 +169,23 @@ fn unused_columns_are_named_beside_the_defaults_that_they_fit() {
 }
 
 #[test]
+fn a_tidied_text_counts_as_drawn() {
+    for (text, defaulted) in [
+        ("{{ role | striptags|upper }}", "role, stars;"),
+        ("{{label}}", "role, stars;"),
+        ("{{ role|length }}", "stars;"),
+    ] {
+        let request = json!({
+            "variables": {"role": {"type": "text", "default": ""}, "stars": {"type": "number", "default": 0}},
+            "let": {"label": "role|trim"},
+            "elements": [{"type": "text", "text": text, "duration": "{{ 1 + stars + label|length }}"}]});
+        run(&request, "Rating,Job\n2,Chef")
+            .unwrap()
+            .assert_warning(&format!("the default is used for {defaulted}"));
+    }
+}
+
+#[test]
 fn data_that_misses_its_list_is_reported() {
     let request = bars("{{bar.value}}");
     for header in ["bar.2.value", "Bars 2 value", "bars[2].value", "value2"] {

@@ -21,6 +21,8 @@ use crate::template::variables::{Kind, Variable};
 
 /// The size, with samples substituted, up to which the check builds a tree.
 const MAX_CHECKED_BYTES: usize = 2 << 20;
+/// The filters whose result a reader recognises as their input.
+const TIDYING_FILTERS: [&str; 6] = ["striptags", "trim", "upper", "lower", "title", "capitalize"];
 
 /// The fields of the template that values went into, each with the value of its first placeholder. `None`: an expression
 /// combined several.
@@ -85,8 +87,13 @@ impl<'a> Expansion<'a> {
         })
     }
 
-    /// The value that `name` stands for, if it is declared, or a `let` for such a name.
-    pub(super) fn named_value(&self, name: &str) -> Option<ValuePath> {
+    /// The value that `name` stands for, if it is declared, or a `let` for such a name. [`TIDYING_FILTERS`] may follow it.
+    pub(super) fn named_value(&self, mut name: &str) -> Option<ValuePath> {
+        while let Some((input, filter)) = name.rsplit_once('|')
+            && TIDYING_FILTERS.contains(&filter.trim())
+        {
+            name = input.trim_end();
+        }
         let Some(declared) = self.declared(name, self.bindings.as_deref()) else {
             return match &self.scope().get(name)?.binder {
                 Binder::Let { renamed } => renamed.clone(),
