@@ -119,7 +119,14 @@ async fn no_brand_color_gives_low_contrast() -> Result<()> {
     let node = node().with("CACHE__MAX_BYTES", &"1 GiB").start().await?;
     let api = node.api()?;
     let low_contrast = async |template: &Value, color: &str| {
-        let values = json!({"brand_color": color, "ratio": "1:1", "logo": media.url("logo.svg")});
+        let variables = template["variables"].as_object().into_iter().flatten();
+        let mut values =
+            Value::from_iter(variables.filter_map(|(name, variable)| {
+                Some((name.clone(), variable.get("example")?.clone()))
+            }));
+        values["brand_color"] = json!(color);
+        values["ratio"] = json!("1:1");
+        values["logo"] = json!(media.url("logo.svg"));
         let mut warnings = warnings(&api, template, values).await?;
         warnings.retain(|warning| warning["code"] == "low_contrast");
         anyhow::Ok(warnings)

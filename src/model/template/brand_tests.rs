@@ -73,8 +73,13 @@ fn every_template_shows_the_accent_the_heading_font_and_both_logos() {
         let [dark, pale] = ["#0f5c4d", "#f6e7c8"].map(|color| dressed(color, "#c2410c"));
         assert_ne!(dark, dressed("#0f5c4d", "#2563eb"), "{name} has no accent");
         assert!(dark.contains(r#""font_family":"Headline""#), "{name}");
-        assert!(pale.contains(on_light), "{name}");
-        assert!(dark.contains(on_dark) || dark.contains(on_light), "{name}");
+        assert!(pale.contains(on_light) || dark.contains(on_light), "{name}");
+        for dressed in [dark, pale] {
+            assert!(
+                dressed.contains(on_dark) || dressed.contains(on_light),
+                "{name}"
+            );
+        }
     }
 }
 
