@@ -74,7 +74,7 @@ pub(crate) struct RenderBody {
     /// `storage_unavailable`, `storage_full`, `node_failed` or `node_lost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) waiting_reason: Option<String>,
-    /// `transcribe` or `speak` for a task; null for a render.
+    /// `transcribe`, `speak` or `remove_background` for a task; null for a render.
     pub(crate) task_type: Option<String>,
     /// The project that it was made from, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
