@@ -21,7 +21,7 @@ use crate::composition::{
 /// Values of a template's variables.
 #[derive(Debug, Args)]
 pub(super) struct ValueFlags {
-    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV, .xlsx or JSON with `days=@prices.csv`.
+    /// Value of a template variable; repeatable. Name list fields like `slides.1.photo`, or read a list from CSV, .xlsx or JSON with `days=@prices.csv`. A preview with any value omits the examples of optional variables.
     #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
     set: Vec<(String, String)>,
     /// JSON file with the values of template variables. Paths in it are relative to it; `--set` overrides it.
