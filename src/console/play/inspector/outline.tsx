@@ -104,8 +104,8 @@ export function Outline({ composition }: { composition: Composition }): JSX.Elem
           onDblClick={() => (element.type === "text" || element.speech ? editWords : renameElement)(path)}
         >
           <Icon name={iconOf(asText(element.type))} />
-          <span class="grow clipped">{shownLabel(path)}</span>
-          <small>{tagsOf(element)}</small>
+          <span class="clipped">{shownLabel(path)}</span>
+          <small class="grow clipped">{tagsOf(element)}</small>
         </div>
       ))}
     </div>
