@@ -263,11 +263,11 @@ test("on a phone, the ad's headline is reordered and edited with the preview in 
   await choose(page, "Examples", "Product ad");
   await expectDraft(page).toHaveProperty("variables");
   await showTab(page, "Elements");
-  await row(page, "Product unless").click();
+  await row(page, "Product heading · unless").click();
   const expected = await draft(page);
   const offer = expected.elements[2].elements[0].elements.find(({ name }) => name === "Offer");
   offer.elements.find(({ name }) => name === "Heading").elements.reverse();
-  await row(page, "Product unless").dragTo(row(page, "Part"), { targetPosition: { x: 150, y: 3 } });
+  await row(page, "Product heading · unless").dragTo(row(page, "Part"), { targetPosition: { x: 150, y: 3 } });
   await expectDraft(page).toEqual(expected);
   for (const [tab, name] of [
     ["Properties", "Opacity"],

@@ -184,7 +184,7 @@ test("a template is branded with a photo and a logo, and its badge is moved", as
   const badge = (await draft(page)).elements[2].elements[0].elements[0].elements[0];
   expect(badge.name).toBe("Badge");
   expect(badge.variants).toMatchObject([{ if: "ratio == '9:16'" }]);
-  expect(parseFloat(badge.variants[0].y)).toBeGreaterThan(parseFloat(badge.y) + 7.5);
+  expect(parseFloat(badge.variants[0].y)).toBeGreaterThan(parseFloat(badge.y) + 13.4);
   await expect(page.getByLabel("Timeline")).toContainText("/ 6.00 s");
   await expect(page.getByRole("log")).toHaveText("No problems.");
 });

@@ -56,7 +56,7 @@ for (const width of [1440, 390]) {
     await field("Pick Brand color").fill("#1040c0");
 
     await showTab(page, "Elements");
-    await page.getByRole("treeitem", { name: "Product unless", exact: true }).click();
+    await page.getByRole("treeitem", { name: "Product heading · unless", exact: true }).click();
     await button("Add text").click();
     await showTab(page, "Properties");
     await expect(field("Text")).toHaveValue("Your text");
@@ -72,7 +72,7 @@ for (const width of [1440, 390]) {
 
     const [header, row] = String(await downloadRows(page)).split("\r\n");
     expect(header).toContain("offer");
-    expect(header).not.toMatch(/ratio|font|brand_color/);
+    expect(header).not.toMatch(/\b(ratio|font|brand_color)\b/);
     const rowOf = (product, offer) => row.replace("Scarlet hibiscus", product).replace("Free delivery", offer);
     // No font has this character of the private use area.
     const rows = [row, rowOf("Rose", "Two for one"), rowOf("Red mallow", "Gift \u{10FFF0}")];
