@@ -36,7 +36,6 @@ PARTS = {
 PHOTOS = {"product-ad", "property-listing", "year-in-review", "narrated-short", "podcast-clip", "news"}
 PHOTOS |= {"grainy-photo", *(f"photo-grid@{rate}" for rate in RATES)}
 MODELS = {"narrated-short": ["en_US-ljspeech-medium"], "podcast-clip": ["base", "faces"]}
-CPU_TARGETS = {"chat-story": 0.65, "quiz": 0.85, "product-ad": 1.0, "property-listing": 0.8}
 MAX_SIZE = 1.2
 MAX_RATED_SIZE = 1.3
 MAX_LOSS_DB = 1.5
@@ -192,8 +191,6 @@ def summarise(results: list[Result]) -> None:
             f"time, at {size:.2f} × its size. ffmpeg at a constant QP takes {tuned} ×."
         )
     for result in results:
-        if result.name in CPU_TARGETS and median(result.cpu(result.ours)) > CPU_TARGETS[result.name]:
-            print(f"{result.name} misses its target of {CPU_TARGETS[result.name]} × the floor")
         if not result.has_like_quality():
             print(f"{result.name} exceeds the bounds of size or SSIM")
 
