@@ -39,7 +39,10 @@ async fn warnings(api: &Api, template: &Value, values: Value) -> Result<Vec<Valu
 fn longest(variables: &Value, examples: &dyn Fn(&str) -> Value, last: char) -> Map<String, Value> {
     let value_of = |name: &str, variable: &Value| match variable["max_length"].as_u64() {
         Some(length) if name != "currency" => {
-            let letters = WORDS.chars().cycle().take(length as usize - 1);
+            let letters = WORDS
+                .chars()
+                .cycle()
+                .take(usize::try_from(length).unwrap() - 1);
             json!(String::from_iter(letters.chain([last])))
         }
         _ if variable["type"] == "list" => list(&examples(name))
