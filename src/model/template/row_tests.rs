@@ -176,10 +176,10 @@ fn a_tidied_text_counts_as_drawn() {
         ("{{ role|length }}", "stars;"),
     ] {
         let request = json!({
-            "variables": {"role": {"type": "text", "default": ""}, "stars": {"type": "number", "default": 0}},
+            "variables": {"seconds": {"type": "number"}, "role": {"type": "text", "default": "Cook"}, "stars": {"type": "number", "default": 0}},
             "let": {"label": "role|trim"},
-            "elements": [{"type": "text", "text": text, "duration": "{{ 1 + stars + label|length }}"}]});
-        run(&request, "Rating,Job\n2,Chef")
+            "elements": [{"type": "text", "text": text, "duration": "{{ seconds + stars + label|length }}"}]});
+        run(&request, "seconds,Rating,Job\n1,2,Chef")
             .unwrap()
             .assert_warning(&format!("the default is used for {defaulted}"));
     }
