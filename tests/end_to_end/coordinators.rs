@@ -13,7 +13,7 @@ use cluster::coordinator::Timing;
 use futures::future::try_join_all;
 use serde_json::Value;
 
-use super::observe::{TIMEOUT, time_limit};
+use super::observe::{TIMEOUT, time_limit, until_raised};
 use crate::support::server::{node, shared_turn};
 
 /// From the death of a leader to the next accepted write.
@@ -89,6 +89,7 @@ async fn three_servers_are_one_and_go_on_without_their_leader() -> Result<()> {
     let mut servers = try_join_all(options.iter().rev().map(NodeOptions::start)).await?;
     let mut edge = cluster.edge().start().await?;
     let asked = || servers.iter().chain([&edge]);
+    try_join_all(asked().map(until_raised)).await?;
     let groups = asked().map(|server| async move { raft(&Client::open(server.api()?)).await });
     let groups = try_join_all(groups).await?;
     for group in &groups {

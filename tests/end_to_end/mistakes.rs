@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::caches::files;
-use super::observe::{TIMEOUT, metric, until_finished, wait_until};
+use super::observe::{TIMEOUT, metric, until_finished, until_raised, wait_until};
 use crate::support::server::{Turn, cli, node, shared_turn};
 
 /// Dates a directory store's markers back, so that a restore does not have to watch it.
@@ -406,6 +406,7 @@ async fn one_short_retention_deletes_nothing_and_a_healthy_member_cannot_be_remo
     let common = node().slots(1).with("STORAGE__URL", &store);
     let options = Cluster::new(3, &common).await?.servers();
     let mut servers = try_join_all(options.iter().map(NodeOptions::start)).await?;
+    until_raised(&servers[0]).await?;
     let client = Client::open(servers[0].api()?);
     let uploaded = upload(&client, "kept").await?;
     let path = format!("/v1/renders/{}", render(&client, &uploaded).await?);

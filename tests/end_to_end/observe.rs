@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use chaos::api::Api;
+use chaos::api::{Api, list};
 use chaos::node::Node;
 use serde_json::Value;
 
@@ -55,4 +55,15 @@ pub(super) async fn wait_until(what: &str, holds: impl AsyncFn() -> Result<bool>
     tokio::time::timeout(TIMEOUT, polling)
         .await
         .with_context(|| format!("waiting until {what}"))?
+}
+
+/// Waits until a new cluster has raised its level. Until then it rejects writes, and `/readyz` names that check.
+pub(super) async fn until_raised(node: &Node) -> Result<()> {
+    let api = node.api()?;
+    wait_until("the level is raised", async || {
+        let ready = api.get("/readyz").await?;
+        let failed = list(&ready.body["error"]["details"]);
+        Ok(failed.iter().all(|check| check["path"] != "level"))
+    })
+    .await
 }

@@ -14,7 +14,7 @@ use futures::future::try_join_all;
 use tokio::net::TcpListener;
 use tokio::time::sleep;
 
-use super::observe::TIMEOUT;
+use super::observe::{TIMEOUT, until_raised};
 use crate::support::server::{node, shared_turn};
 use crate::support::skip;
 
@@ -118,6 +118,7 @@ async fn a_rollout_with_stale_names_costs_one_failover() -> Result<()> {
     let options: Vec<_> = options.map(|(pod, own)| pod.listening(own)).collect();
     let mut processes = try_join_all(options.iter().map(NodeOptions::start)).await?;
     let edge = cluster.edge().start().await?;
+    until_raised(&edge).await?;
     let api = edge.api()?;
     let path = format!("/v1/renders/{}", api.submit(&plain("waits")).await?);
     let admin = Client::open(api.clone());
