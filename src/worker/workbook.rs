@@ -1,7 +1,7 @@
 //! Converts Excel workbooks in a child process, `framelane worker --workbook`. A file of a few KiB can make the parser
 //! allocate or compute without bound, so the kernel limits both, whatever `render.sandbox` says.
 //!
-//! The child's stdin has a [`Request`] as one line of JSON, then the file. Its stdout has the encoded [`Conversion`].
+//! The child's stdin has a `Request` as one line of JSON, then the file. Its stdout has the encoded `Conversion`.
 
 use std::io::{self, BufRead as _, Read as _, Write as _};
 use std::os::unix::process::ExitStatusExt as _;

@@ -3,7 +3,7 @@
 //! These are persisted and cross the wire: variants are only ever added, at the end, and
 //! `cluster/tests/fixtures` proves that old bytes still decode. The proposer puts the
 //! time and every random number in the command; `apply` reads neither. Which commands a
-//! state takes depends on its level: [`Command::levels`].
+//! state takes depends on its level: [`Command::required_level`].
 
 mod batch;
 mod erasure;
