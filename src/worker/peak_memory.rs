@@ -39,10 +39,12 @@ pub(super) fn explain(
         near_limit()
     };
     if let Some(peak) = suspect.filter(|_| may_be_caused) {
-        failure.message += &format!(
-            "; the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory",
+        // The remedy comes first, because the cluster stores only the start of a long message.
+        failure.message = format!(
+            "the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory; {}",
             peak.min(limit) >> 20,
-            limit >> 20
+            limit >> 20,
+            failure.message
         );
     }
     Err(failure)
@@ -62,5 +64,12 @@ mod tests {
             let failure = explain(1 << 50, || Err(failure::engine(message))).unwrap_err();
             assert_eq!(failure.message.contains("render.worker_memory"), is_named);
         }
+    }
+
+    #[test]
+    fn the_remedy_precedes_the_codecs_message() {
+        let failure = explain(1 << 50, || Err(failure::engine(ENCODER_SETUP))).unwrap_err();
+        let (_, rest) = failure.message.split_once("render.worker_memory").unwrap();
+        assert!(rest.contains(ENCODER_SETUP), "{}", failure.message);
     }
 }
