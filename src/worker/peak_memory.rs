@@ -39,13 +39,16 @@ pub(super) fn explain(
         near_limit()
     };
     if let Some(peak) = suspect.filter(|_| may_be_caused) {
-        // The remedy comes first, because the cluster stores only the start of a long message.
-        failure.message = format!(
-            "the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory; {}",
+        let remedy = format!(
+            "the worker probably reached its memory limit, with a peak of {} of {} MiB: raise render.worker_memory; ",
             peak.min(limit) >> 20,
-            limit >> 20,
-            failure.message
+            limit >> 20
         );
+        // The remedy follows the field and precedes the cause, because the cluster stores only the start of a long message.
+        let field = failure.field().map(|path| format!("{path}: "));
+        let field = field.filter(|field| failure.message.starts_with(field));
+        let start = field.map_or(0, |field| field.len());
+        failure.message.insert_str(start, &remedy);
     }
     Err(failure)
 }
@@ -67,9 +70,17 @@ mod tests {
     }
 
     #[test]
-    fn the_remedy_precedes_the_codecs_message() {
-        let failure = explain(1 << 50, || Err(failure::engine(ENCODER_SETUP))).unwrap_err();
-        let (_, rest) = failure.message.split_once("render.worker_memory").unwrap();
-        assert!(rest.contains(ENCODER_SETUP), "{}", failure.message);
+    fn the_remedy_follows_the_field_and_precedes_the_codecs_message() {
+        for (path, field) in [(None, ""), (Some("elements[2]"), "elements[2]: ")] {
+            let mut failure = failure::engine(format!("{field}{ENCODER_SETUP}"));
+            failure.path = path.map(str::to_owned);
+            let message = explain(1 << 50, || Err(failure)).unwrap_err().message;
+            let start = format!("{field}the worker probably");
+            let end = format!("raise render.worker_memory; {ENCODER_SETUP}");
+            assert!(
+                message.starts_with(&start) && message.ends_with(&end),
+                "{message}"
+            );
+        }
     }
 }
