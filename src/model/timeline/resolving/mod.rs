@@ -3,6 +3,7 @@
 pub(crate) mod auto_hold;
 pub(super) mod covers;
 pub(super) mod cuts;
+mod duration;
 pub(super) mod fake_measure;
 pub(super) mod flex;
 pub(super) mod groups;
@@ -23,4 +24,5 @@ pub(super) mod shots;
 pub(super) mod still;
 pub(super) mod text_fit;
 pub(super) mod thumbnail;
+pub(super) mod voices;
 pub(super) mod window;

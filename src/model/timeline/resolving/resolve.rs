@@ -1,21 +1,21 @@
 //! A valid composition and probed sources become a timeline: every length in pixels, every
 //! time known.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use framelane_types::Digest;
 use serde::{Deserialize, Serialize};
 
 use super::cuts::Cuts;
 use super::flex::clipping;
-use super::{auto_hold, covers, hidden_filters, hold, morphs};
+use super::{auto_hold, covers, hidden_filters, hold, morphs, voices};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, Element, ElementKind, Limits, RelativeDuration, SourceKind, SourcePositions,
+    Composition, Element, ElementKind, Limits, SourceKind, SourcePositions,
     TextStyle, TrackChoice, Warning,
 };
 use crate::output::Holds;
-use crate::speech::{Speech, negligible_tail};
+use crate::speech::Speech;
 use crate::timeline::Groups;
 use crate::timeline::checking::cut_speech;
 use crate::timeline::checking::losses::StatedEnds;
@@ -24,9 +24,6 @@ use crate::timeline::evaluating::ramp::Ramp;
 use crate::timeline::evaluating::span;
 use crate::timeline::evaluating::text_units;
 use crate::timeline::{Caption, MediaInfo, Passage, Source};
-
-/// Length of an output that nothing else determines.
-const DEFAULT_SECONDS: i128 = 10;
 
 /// A composition whose sources are known; `evaluate` and `mix` are functions of it alone.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -81,6 +78,9 @@ pub struct Timeline {
     /// Until when elements last that the request would end before a gap or a voice-over's end, by element index.
     #[serde(default)]
     pub(crate) auto_holds: BTreeMap<usize, MediaTime>,
+    /// The voices that play on, by element index. They lengthen what has no stated duration.
+    #[serde(default)]
+    pub(crate) voices: BTreeSet<usize>,
     /// The layout of its boxes.
     pub(crate) boxes: super::flex::Layouts,
     /// The paths of `"focus": "face"`, by element index.
@@ -162,6 +162,7 @@ impl Timeline {
         let stated_ends = StatedEnds::of(&timeline.composition);
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
+        timeline.voices = voices::find(&timeline, speech);
         let leading_audio = timeline.leading_audio();
         let open_ended = timeline.open_ended();
         let requested = timeline.requested_lengths();
@@ -300,37 +301,13 @@ impl Timeline {
             cuts: BTreeMap::new(),
             holds: BTreeMap::new(),
             auto_holds: BTreeMap::new(),
+            voices: BTreeSet::new(),
             boxes: Default::default(),
             cameras: BTreeMap::new(),
             text_scales: BTreeMap::new(),
             corrections: Vec::new(),
             text_boundaries: BTreeMap::new(),
         }
-    }
-
-    /// Sets the number of frames, and returns the output's duration.
-    fn resolve_duration(&mut self, limits: &Limits) -> Result<MediaTime, ResolveError> {
-        let exceeded = |message| ResolveError {
-            code: "limit_exceeded".into(),
-            message,
-            path: "duration".into(),
-        };
-        let duration = self.derived_duration();
-        if duration > limits.duration {
-            return Err(exceeded(format!(
-                "output duration {duration} exceeds the limit of {}",
-                limits.duration
-            )));
-        }
-        self.frames = duration.frame_count(self.composition.frame_rate);
-        self.last = self.frames - 1;
-        let (width, height) = match self.composition.output_format.facts().holds {
-            Holds::Sound => (1, 1),
-            _ => self.composition.render_size(),
-        };
-        limits
-            .refuse_render(self.frames, u64::from(width), u64::from(height))
-            .map_or(Ok(duration), |message| Err(exceeded(message)))
     }
 
     /// Facts of the source that an element shows or plays.
@@ -423,43 +400,6 @@ impl Timeline {
             });
         }
         Ok(())
-    }
-
-    /// The length asked for, or the latest end of the visible elements. Sound without an
-    /// `out_point` counts only when nothing visual has an end, or if it is a voice-over.
-    pub(crate) fn derived_duration(&self) -> MediaTime {
-        if let Some(duration) = self.composition.duration {
-            return duration;
-        }
-        let visible = || {
-            self.composition
-                .timed_children(None)
-                .into_iter()
-                .filter(|e| e.is_visible() && self.is_timed(e))
-        };
-        let latest = |elements: &mut dyn Iterator<Item = &Element>| {
-            elements
-                .filter_map(|element| Some(self.span(element)?.1))
-                .max()
-        };
-        let visual = latest(&mut visible().filter(|e| e.visual().is_some()));
-        let trimmed_sound = latest(&mut visible().filter(
-            |e| matches!(&e.kind, ElementKind::Audio(audio) if audio.clip.out_point.is_some()),
-        ));
-        let any_sound =
-            || latest(&mut visible().filter(|e| matches!(e.kind, ElementKind::Audio(_))));
-        let end = match visual {
-            Some(end) => trimmed_sound.map_or(end, |sound| sound.max(end)),
-            None => any_sound().unwrap_or(MediaTime::new(DEFAULT_SECONDS, 1)),
-        };
-        let is_open =
-            |scene: &Element| scene.common().relative_duration == Some(RelativeDuration::End);
-        let mut voices = self.composition.voice_overs();
-        voices
-            .retain(|voice| self.is_timed(voice) && self.composition.ancestors(voice).all(is_open));
-        latest(&mut voices.into_iter())
-            .filter(|voice| *voice > end + negligible_tail())
-            .unwrap_or(end)
     }
 }
 
