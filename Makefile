@@ -130,7 +130,7 @@ long-tests: $(CONSOLE_TOOLS)
 	$(MAKE) --no-print-directory -j1 test-rust test-schema
 	$(MAKE) --no-print-directory simulation SEEDS=1000
 	$(MAKE) --no-print-directory acceptance CLAIMS=corpus
-	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: designs:: redaction:: media::splicing:: media::downloaded:: end_to_end::verdicts::
+	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: designs:: redaction:: end_to_end::laws:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=100 $(TEST) --test end_to_end -- recordings::jitter
 	FRAMELANE_CASES=300 FRAMELANE_FUZZ_SECONDS=600 $(TEST) --test template_memory
 	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::

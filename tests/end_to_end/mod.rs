@@ -41,6 +41,7 @@ mod idempotency;
 mod imports;
 mod keys;
 mod late_values;
+mod laws;
 mod limits;
 mod loops;
 mod masks;
