@@ -123,6 +123,7 @@ export type CompositionSummary = {
   output_format: string;
   width: number;
 };
+export type Correction = { field: string; message: string; path: string; used_at?: string | null; value: unknown };
 export type Cuts = { path: string; removed: RemovedRange[] };
 export type DifferingSetting = { name: string; values: { address: string; value: string }[] };
 export type Download = { expires_at: string; url: string };
@@ -142,6 +143,7 @@ export type ElementBox = {
   in_flow?: boolean;
   path: string;
   position: number[];
+  source?: null | SourceBox;
   used_at?: string | null;
 };
 export type ElementSpan = {
@@ -242,6 +244,7 @@ export type Overview = {
 };
 export type PreviewImage = {
   content_type: string;
+  corrections?: Correction[];
   frame_digests: string[];
   image: string;
   layout?: FrameLayout | null;
@@ -366,6 +369,7 @@ export type RenderOutput = {
   width?: number | null;
 };
 export type Slots = { busy: number; total: number };
+export type SourceBox = { corners: number[]; time?: number | null };
 export type Task = {
   attempts: Attempt[];
   epoch?: number | null;

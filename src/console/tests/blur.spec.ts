@@ -1,297 +1,301 @@
-/** A blur hides its clip in every frame, whatever is done to the clip. */
+/** Blur hides a region of a source in every frame, whatever is done to the clip. */
 import { execSync } from "node:child_process";
 import { expect, test as unit } from "@playwright/test";
-import { withCover } from "../play/commands/blur";
+import { detach, makeComponent } from "../play/commands/components";
+import { onEffectiveFields } from "../play/commands/effective";
 import { group } from "../play/commands/grouping";
 import { repaired } from "../play/commands/overlays";
 import { paste } from "../play/commands/paste";
-import { PRESETS } from "../play/commands/presets";
+import { addRegion, draggedArea, placeRegion, removeRegion, trimRegion } from "../play/commands/redact";
 import { freeze, retimed, split } from "../play/commands/retime";
 import { displace, duplicate, overlay, remove } from "../play/commands/sequence";
-import { restacked, rowsOf } from "../play/commands/stacking";
+import { restacked } from "../play/commands/stacking";
 import { retype } from "../play/commands/typed-times";
 import { elementsOf } from "../play/document/composition";
 import { estimate } from "../play/document/estimate";
-import { editorOn, uploaded } from "./commands";
-import {
-  button,
-  draft,
-  dragSeconds,
-  expectDraft,
-  finished,
-  replace,
-  seededRandom,
-  seek,
-  settled,
-  test,
-} from "./fixtures";
+import { effective } from "../play/document/layers";
+import { areaOf, fieldsOfArea, projectionOf } from "../play/document/regions";
+import { shapesOf } from "../play/document/shapes";
+import { uploaded } from "./commands";
+import { audit, button, draft, dragBy, expectDraft, finished, replace, seek, settled, test } from "./fixtures";
 
-const CANVAS = { width: 64, height: 36, frame_rate: 10 };
-const ROLES = { fade: ["entrance", "exit"] };
-const STEPS = Number(process.env.FRAMELANE_CASES) || 20;
-const SEED = Number(process.env.FRAMELANE_SEED ?? 1);
+const CANVAS = { width: 160, height: 90, frame_rate: 10 };
+const MIDDLE = { x: "35%", y: "40%", width: "30%", height: "20%" };
+/** Where `footage` is red, in fractions. */
+const SECRET = { left: 0.55, top: 0.2, right: 0.75, bottom: 0.4 };
 
 const video = (name, fields) => ({ type: "video", name, source_url: `https://media.invalid/${name}`, ...fields });
-const chain = () => [video("a", { id: "a" }), video("b", { id: "b", time: { after: "a" } })];
-const tie = (id, start, length) => ({ time: { with: id, offset: start }, duration: { of: id, offset: length } });
-const blur = (fields) => ({ ...PRESETS.blur, ...fields });
-const track = (...points) => ({ x: points.map(([time, value, easing]) => ({ time, value, easing })) });
-const addBlur = (context) => withCover(context, PRESETS.blur);
-const splitHere = (context) => split(context, ROLES);
-const freezeHere = (context) => freeze(context, ROLES);
+const chain = (fields) => [video("a", { id: "a", ...fields }), video("b", { id: "b", time: { after: "a" } })];
+const splitHere = (context) => split(context, {});
+const freezeHere = (context) => freeze(context, {});
+const typed = (name, value) => Object.assign(retype(name, value), { isVerbatim: true });
 const dragged = (grip, by) => (context) => {
   const span = context.inspect(context.text).layout.elements.find(({ path }) => path === context.selected);
   return retimed(context, span, grip, (grip === "end" ? span.end : span.start) + by);
 };
 
-/** Runs a command with the playground's own estimate of the times. Every source lasts 5 s. */
-function edited(elements, command, { index, time = 0 } = {}) {
+/** With the playground's own estimate of the times. Every source lasts 5 s. */
+function contextOf(composition, { index, time = 0 } = {}) {
   const selected = index === undefined ? "" : `elements[${index}]`;
   const inspect = (text) => ({
-    layout: estimate(JSON.parse(text), undefined, time, () => 5),
+    layout: estimate(effective(JSON.parse(text)), undefined, time, () => 5),
     isValid: true,
     problems: [],
   });
-  const text = JSON.stringify({ ...CANVAS, elements });
-  const context = { text, selected, selection: selected ? [selected] : [], time, inspect };
-  return JSON.parse((command.isRepaired ? command : repaired(command))(context).text).elements;
+  const text = JSON.stringify({ ...CANVAS, ...composition });
+  return { text, selected, selection: selected ? [selected] : [], time, inspect };
 }
 
-const typed = (name, value) => Object.assign(retype(name, value), { isRepaired: true });
-const blursOf = (elements) => [...elementsOf({ elements }).values()].filter(({ name }) => name === "Blur");
+function edited(elements, command, where) {
+  return JSON.parse((command.isVerbatim ? command : repaired(command))(contextOf({ elements }, where)).text).elements;
+}
 
-/** A video of 5 s: a checkerboard of 2 px, which a blur makes grey, or else black. */
-function footage(name) {
-  const path = test.info().outputPath(`${name}.mp4`);
-  const luma = name === "card" ? "255*mod(floor(X/2)+floor(Y/2),2)" : "0";
-  const source = `color=black:160x90:d=5:r=10,format=gray,geq=lum='${luma}',format=yuv420p`;
+const cutAndPasted = (context) =>
+  paste({ text: context.text, selection: context.selection, hasOriginals: false })({
+    ...context,
+    text: JSON.stringify(CANVAS),
+    selected: "",
+  });
+
+/** A blue video of 3 s, which is red within `SECRET`. */
+function footage() {
+  const path = test.info().outputPath("card.mp4");
+  const source = "color=blue:320x240:d=3:r=10,drawbox=176:48:64:48:red:t=fill";
   execSync(`ffmpeg -v error -y -f lavfi -i "${source}" -crf 5 '${path}'`);
   return path;
 }
 
-/** The number of frames whose middle is a checkerboard, grey and black. */
-async function framesOf(request, composition) {
-  const render = await finished(request, composition);
-  expect(render.status).toBe("completed");
-  const pixels = execSync(`ffmpeg -v error -i '${render.output.url}' -vf crop=8:8,format=gray -f rawvideo -`);
-  const counts = { sharp: 0, blurred: 0, black: 0 };
-  for (let at = 0; at < pixels.length; at += 64) {
-    const frame = pixels.subarray(at, at + 64);
-    counts[Math.max(...frame) - Math.min(...frame) > 80 ? "sharp" : frame[0] > 60 ? "blurred" : "black"]++;
-  }
-  return counts;
+/** For each frame of a file or URL, whether each pixel is red. */
+function redPixelsOf(input, options) {
+  const rgb = execSync(`ffmpeg -v error -i '${input}' -pix_fmt rgb24 -f rawvideo -`, {
+    ...options,
+    maxBuffer: 2 ** 26,
+  });
+  const pixels = CANVAS.width * CANVAS.height;
+  const isRed = (at) => rgb[at] > 160 && rgb[at + 2] < 96;
+  return Array.from({ length: rgb.length / 3 / pixels }, (_, frame) =>
+    Array.from({ length: pixels }, (_, pixel) => isRed(3 * (frame * pixels + pixel))),
+  );
 }
 
-test("no frame of a blurred clip is sharp, also after it is moved, split, frozen and duplicated", async ({
+test("a source's corners map the canvas to the source under every framing", async ({ request }) => {
+  const clip = (fields) => ({ type: "video", source_url, ...fields });
+  const source_url = await uploaded(request, footage());
+  const crop = { crop_left: 20, crop_top: 10, crop_bottom: 30 };
+  for (const element of [
+    clip({ fit: "contain" }),
+    clip({ fit: "fill", ...crop }),
+    clip({ letterbox: "blur", flip_vertical: true }),
+    clip({ zoom: 200, focus: { x: 0.7, y: 0.3 }, flip_horizontal: true, ...crop }),
+    clip({ width: "60%", height: "auto", z_rotation: 130, x_anchor: "30%" }),
+    clip({ fit: "contain", y_rotation: 50, x_rotation: 20 }),
+    clip({ fit: "contain", motion: [{ type: "ken_burns" }] }),
+    { type: "scene", zoom: 150, z_rotation: 20, elements: [clip({ fit: "contain", y: "70%" })] },
+  ]) {
+    const data = { ...CANVAS, elements: [element], at: 2, layout: true };
+    const preview = await (await request.post("/v1/preview", { data })).json();
+    const what = JSON.stringify(element);
+    expect(preview.layout, `${what}: ${JSON.stringify(preview.error)}`).toBeDefined();
+    const { source } = preview.layout.boxes.at(-1);
+    expect.soft(source.time, what).toBe(2);
+    const { toCanvas, toSource } = projectionOf(source);
+    const [red] = redPixelsOf("-", { input: Buffer.from(preview.image, "base64") });
+    const counts = { inside: 0, wrong: 0 };
+    for (const [pixel, isRed] of red.entries()) {
+      const point = [(pixel % CANVAS.width) + 0.5, Math.floor(pixel / CANVAS.width) + 0.5];
+      const [x, y] = toSource(point);
+      const depth = Math.min(x - SECRET.left, SECRET.right - x, y - SECRET.top, SECRET.bottom - y);
+      // A letterbox's background has a blurred copy.
+      const isOnSource = Math.min(x, y) > 0 && Math.max(x, y) < 1;
+      if (depth > 0) counts.inside++;
+      if (isOnSource && Math.abs(depth) > 0.02 && isRed !== depth > 0) counts.wrong++;
+    }
+    expect.soft(counts.wrong, what).toBe(0);
+    expect.soft(counts.inside, what).toBeGreaterThan(100);
+    expect.soft(toSource(toCanvas([0.2, 0.9])), what).toEqual([expect.closeTo(0.2), expect.closeTo(0.9)]);
+  }
+});
+
+test("a region is placed, styled, timed and deleted, and hides its frames after any edit", async ({
   page,
   request,
-  browserCopy,
 }) => {
-  const card = page.locator(".bar", { hasText: "card" });
-  async function expectFrames(blurred) {
+  const source_url = await uploaded(request, footage());
+  const framing = { fit: "contain", crop_left: 20, flip_horizontal: true, z_rotation: 90, scale: 80 };
+  const region = page.locator(".regions polygon");
+  const field = (name) => page.getByRole("group", { name: "Redact 1" }).getByLabel(name, { exact: true });
+  const drawn = () => page.locator(".frame[aria-busy=false]").waitFor();
+  /** The number of frames, and those that show red. */
+  async function rendered() {
     await settled(page);
-    await expect(page.getByRole("log")).toHaveText("No problems.");
-    expect(await framesOf(request, await draft(page))).toEqual({ sharp: 0, blurred, black: 50 });
+    const render = await finished(request, await draft(page));
+    const frames = redPixelsOf(render.output.url);
+    return { count: frames.length, red: frames.flatMap((red, index) => (red.includes(true) ? [index] : [])) };
   }
+  /** The bounds of the preview's red pixels, in CSS pixels. */
+  const secretOnScreen = () =>
+    page.getByAltText("Preview").evaluate(async (image) => {
+      await image.decode();
+      const { x, y, width, height } = image.getBoundingClientRect();
+      const context = new OffscreenCanvas(width, height).getContext("2d");
+      context.drawImage(image, 0, 0, width, height);
+      const pixels = context.getImageData(0, 0, width, height);
+      const bounds = { left: Infinity, top: Infinity, right: 0, bottom: 0 };
+      for (let pixel = 0; pixel < pixels.data.length / 4; pixel++) {
+        if (pixels.data[4 * pixel] < 160) continue;
+        bounds.left = Math.min(bounds.left, x + (pixel % pixels.width));
+        bounds.right = Math.max(bounds.right, x + (pixel % pixels.width));
+        bounds.top = Math.min(bounds.top, y + pixel / pixels.width);
+        bounds.bottom = Math.max(bounds.bottom, y + pixel / pixels.width);
+      }
+      return bounds;
+    });
   await page.goto("/play");
-  await replace(page, { width: 160, height: 90, frame_rate: 10 });
-  await page.locator("[type=file]").setInputFiles(["card", "other"].map(footage).map(browserCopy));
-  await expectDraft(page).toHaveProperty("elements.length", 2);
-  await seek(page, 1);
+  await replace(page, { ...CANVAS, background_color: "black", elements: [video("card", { source_url, ...framing })] });
+  await button(page, "JSON").click();
+  await settled(page);
+  await drawn();
+  const secret = await secretOnScreen();
   await button(page, "Add blur").click();
-  await expectFrames(50);
-  await dragSeconds(page, card, 4);
-  await expectDraft(page).toHaveProperty("elements.2.name", "card.mp4");
-  await expectFrames(50);
-  await seek(page, 6);
+  await settled(page);
+
+  // The source's top left corner is at the bottom right of the canvas, and its opposite at the top left.
+  const margin = 12;
+  let box = await region.boundingBox();
+  await dragBy(page, region, secret.right + margin - box.x - box.width, secret.bottom + margin - box.y - box.height);
+  await settled(page);
+  box = await region.boundingBox();
+  await dragBy(page, page.locator("[data-handle=se]"), secret.left - margin - box.x, secret.top - margin - box.y);
+  await settled(page);
+  const [placed] = (await draft(page)).elements[0].redact;
+  expect(areaOf(placed, {}).centre).toEqual([expect.closeTo(0.65, 1.5), expect.closeTo(0.3, 1.5)]);
+  expect(Math.max(parseFloat(placed.width), parseFloat(placed.height))).toBeLessThan(32);
+
+  await field("Color").fill("black");
+  await expectDraft(page).toHaveProperty("elements.0.redact", [{ ...placed, style: "fill", color: "black" }]);
+  await field("Style").selectOption("blur");
+  await expectDraft(page).toHaveProperty("elements.0.redact", [{ ...placed, style: "blur" }]);
+  await field("Style").selectOption("fill");
+  await seek(page, 0.2);
+  await drawn();
+  await button(page, "Start here").click();
+  await seek(page, 2.7);
+  await drawn();
+  await button(page, "End here").click();
+  expect(await rendered()).toEqual({ count: 30, red: [0, 1, 28, 29] });
+  await audit(page);
+
+  await seek(page, 1);
   await button(page, "Split").click();
-  await seek(page, 8);
+  await seek(page, 2);
   await button(page, "Freeze").click();
   await settled(page);
-  await card.first().click();
+  await page.locator(".bar").first().click();
+  await page.getByLabel("In point", { exact: true }).fill("0.2");
+  await page.getByLabel("Speed", { exact: true }).fill("0.5");
+  await settled(page);
   await button(page, "Duplicate").click();
-  await expectFrames(80);
+  expect(await rendered()).toEqual({ count: 72, red: [70, 71] });
+  await expect(page.getByRole("log")).toHaveText("No problems.");
+
+  await button(page, "Add Redact").click();
+  await expect(region).toHaveCount(2);
+  await settled(page);
+  await region.last().click();
+  await page.keyboard.press("Delete");
+  await expect(region).toHaveCount(1);
+  await button(page, "Remove Redact 1").click();
+  await expectDraft(page).toMatchObject({ elements: [{}, { redact: [] }, {}, {}, {}] });
 });
 
-unit("a blur is tied to the footage in view, and stacked above it", () => {
+unit("a region is added to the footage in view", () => {
   const [a, b] = chain();
-  const inset = video("inset", { id: "inset", width: "30%", z_index: 2 });
-  const scene = { type: "scene", time: 0, elements: chain() };
-  const heading = { type: "text", text: "Title", duration: 9 };
-  const card = { type: "scene", time: 0, duration: 2, elements: [heading] };
-  const photo = { type: "image", source_url: "https://media.invalid/photo", duration: 5 };
+  const inset = video("inset", { width: "30%", z_index: 2 });
+  const logo = { type: "image", name: "logo", source_url: "https://media.invalid/logo", width: "9%", duration: "end" };
   const late = { ...b, time: 7 };
   for (const [what, elements, where, expected] of [
-    ["the first frame", [a, b], { time: 0 }, tie("a")],
-    ["a cut", [a, b], { time: 5 }, tie("b")],
-    ["the end", [a, b], { time: 10 }, tie("b")],
-    ["another clip is selected", [a, b], { time: 7, index: 0 }, tie("b")],
-    ["no ID", [video("a")], { time: 4 }, tie("video")],
-    ["a single photo", [photo], {}, tie("image")],
-    ["a title", [heading, a], {}, tie("a")],
-    ["a raised clip", [{ ...a, z_index: 3 }], {}, { ...tie("a"), z_index: 3 }],
-    ["an inset", [a, inset], {}, { ...tie("a"), z_index: 2 }],
-    ["a selected inset", [a, inset], { index: 1 }, { ...tie("inset"), z_index: 2 }],
-    ["a scene", [scene], { time: 6 }, tie("b")],
-    ["a transparent scene", [card, a], { time: 1 }, tie("a")],
-    ["an opaque scene", [{ ...card, background_color: "red" }, a], { time: 1 }, { duration: "end", z_index: 1 }],
-    ["a condition", [{ ...a, if: "intro" }], {}, { ...tie("a"), if: "intro" }],
-    ["a repeat", [{ ...a, repeat: { over: "clips" } }], { time: 1 }, { duration: "end" }],
-    ["a gap", [a, late], { time: 6 }, { duration: "end" }],
-    ["a gap with a selection", [a, late], { time: 6, index: 1 }, tie("b")],
-  ])
-    expect.soft(blursOf(edited(elements, addBlur, where)), what).toEqual([blur(expected)]);
-  expect(edited([scene], addBlur, { time: 6 })[0].elements[0].name).toBe("Blur");
-
-  // The clip gets an ID and another path, which is no move.
-  const texts = [{ ...heading, id: "video", time: 2, duration: 1 }];
-  expect(edited([...texts, video("")], addBlur)).toEqual([
-    blur(tie("video-2")),
-    ...texts,
-    video("", { id: "video-2" }),
-  ]);
-});
-
-unit("a blur that is trimmed or moves stays on its frames of the source", () => {
-  const middle = tie("a", 1, -3);
-  const moving = { ...tie("a"), keyframes: track([0, 0], ["80%", 40]) };
-  const fading = { ...tie("a"), motion: [{ type: "fade" }, { type: "fade", reversed: true }] };
-  const clip = { index: 1 };
-  for (const [what, fields, command, where, expected] of [
-    ["start trimmed", middle, dragged("start", 0.5), clip, [tie("a", 0.5, -2.5)]],
-    ["end trimmed", middle, dragged("end", -1), clip, [tie("a", 1, -2)]],
-    ["trimmed away", middle, dragged("start", 4), clip, [tie("a", undefined, -0.967)]],
-    ["faster", middle, typed("speed", 2), clip, [tie("a", 0.5, -1.5)]],
-    ["seconds", { ...middle, duration: 2 }, typed("in_point", 2), clip, [tie("a", undefined, -2)]],
-    ["split within", middle, splitHere, { time: 2 }, [tie("a", 1, -1), tie("a-2", undefined, -2)]],
-    ["split before", middle, splitHere, { time: 0.5 }, [tie("a-2", 0.5, -2.5)]],
-    ["split after", middle, splitHere, { time: 4 }, [tie("a", 1, -2)]],
-    ["frozen before", middle, freezeHere, { time: 0.5 }, [tie("a-2", 0.5, -2.5)]],
-    ["split while selected", tie("a"), splitHere, { time: 2, index: 0 }, [tie("a"), tie("a-2")]],
-    ["dragged to another clip", middle, dragged("body", 5), { index: 0 }, [tie("b", 1, -3)]],
-    ["keyframes trimmed", moving, dragged("start", 1), clip, [{ ...tie("a"), keyframes: track([0, 10], [3, 40]) }]],
-    ["keyframes faster", moving, typed("speed", 2), clip, [{ ...tie("a"), keyframes: track([0, 0], [2, 40]) }]],
-    [
-      "keyframes frozen",
-      moving,
-      freezeHere,
-      { time: 2 },
-      [
-        { ...tie("a"), keyframes: track([0, 0], [4, 40]) },
-        { ...tie("a-2"), keyframes: track([0, 20], [2, 40]) },
-        { ...tie("video"), keyframes: track([0, 20]) },
-      ],
-    ],
-    [
-      "no fade at a split",
-      fading,
-      splitHere,
-      { time: 2 },
-      [
-        { ...tie("a"), motion: [fading.motion[0]] },
-        { ...tie("a-2"), motion: [fading.motion[1]] },
-      ],
-    ],
-  ])
-    expect.soft(blursOf(edited([blur(fields), ...chain()], command, where)), what).toEqual(expected.map(blur));
-
-  const eased = [blur({ ...tie("a"), keyframes: track([0, 0], [4, 40, "ease_in"]) }), ...chain()];
-  expect(() => edited(eased, splitHere, { time: 2 })).toThrow("keyframes of x cannot continue");
-});
-
-unit("a blur is deleted and pasted with its clip, and cannot be separated from it", () => {
-  const elements = [blur(tie("a")), ...chain()];
-  const text = JSON.stringify({ ...CANVAS, elements });
-  const copied = (index, hasOriginals) => paste({ text, selection: [`elements[${index}]`], hasOriginals });
-  const namesOf = (elements) => rowsOf({ elements }).map((path) => elementsOf({ elements }).get(path).name);
-  const rest = edited(elements, remove, { index: 1 });
-  expect(namesOf(rest)).toEqual(["b"]);
-  const extended = edited([blur(tie("a", undefined, 5)), ...chain()], remove, { index: 1 });
-  expect(namesOf(extended)).toEqual(["Blur", "b"]);
-
-  const pasted = edited(rest, copied(1, false));
-  expect(namesOf(pasted)).toEqual(["Blur", "b", "a"]);
-  expect(blursOf(pasted)).toEqual([blur({ ...tie("a"), z_index: 1 })]);
-  expect(blursOf(edited(elements, copied(0, true), { time: 7 }))).toEqual([blur(tie("b")), blur(tie("a"))]);
-
-  const raised = edited(elements, ({ text }) => restacked(text, "elements[1]", "elements[0]"));
-  expect(namesOf(raised)).toEqual(["Blur", "a", "b"]);
-  const inset = [blur(tie("inset")), video("inset", { id: "inset", width: "30%" })];
-  const twice = edited(inset, duplicate, { index: 1 });
-  expect(namesOf(twice)).toEqual(["Blur", "inset", "Blur", "inset"]);
-  expect(twice[3].y).toBeUndefined();
-
-  expect(() => edited(elements, overlay, { index: 1 })).toThrow("“Blur” would miss");
-  expect(() => edited(elements, group, { index: 0 })).toThrow("grouped together");
-});
-
-test("after random edits, the server shows each blur on the frames that it hid", async ({ request }) => {
-  const source_url = await uploaded(request, footage("card"));
-  const { layoutOf, apply } = editorOn(request, 5);
-  const run = async (text, command, selected, time) =>
-    (await apply(command.isRepaired ? command : repaired(command), { text, selected, time })).text;
-  /** The seconds of source that are hidden in the clips of each width, which a freeze frame keeps too. */
-  const hidden = { "100%": [0, 5], "101%": [1, 4], "102%": [0, 0] };
-  const elements = Object.keys(hidden).map((width, index) => ({
-    type: "video",
-    id: `clip${index}`,
-    source_url,
-    width,
-    time: index ? { after: `clip${index - 1}` } : 0,
-  }));
-  let text = JSON.stringify({ ...CANVAS, elements });
-  text = await run(text, addBlur, "", 2);
-  text = await run(text, addBlur, "", 7);
-  text = await run(text, dragged("start", 1), "elements[0]", 7);
-  text = await run(text, dragged("end", -1), "elements[0]", 7);
-
-  const random = seededRandom(SEED);
-  const pick = (values) => values[Math.floor(random() * values.length)];
-  const history = [];
-  for (;;) {
-    const all = elementsOf(JSON.parse(text));
-    const spans = (await layoutOf(text)).elements;
-    const clips = spans.filter(({ path }) => all.get(path).type === "video");
-    const rows = rowsOf(JSON.parse(text));
-    for (const clip of clips) {
-      const { width, in_point = 0, speed = 1, freeze_at } = all.get(clip.path);
-      const [from, to] = hidden[width];
-      for (let frame = Math.ceil(clip.start * 10 - 0.01); frame < clip.end * 10 - 0.01; frame++) {
-        const time = frame / 10;
-        const source = freeze_at ?? in_point + (time - clip.start) * speed;
-        const above = spans.filter(
-          ({ path, start, end }) =>
-            all.get(path).name === "Blur" &&
-            start <= time + 0.001 &&
-            time + 0.001 < end &&
-            rows.indexOf(path) < rows.indexOf(clip.path),
-        );
-        const message = `${time} s after ${history.join(", ")} in ${text}`;
-        if (from <= source + 0.001 && source < to - 0.002) expect(above.length, message).toBe(1);
-        if (!to) expect(above.length, message).toBe(0);
-      }
-    }
-    if (history.length === STEPS) break;
-    const clip = pick(clips);
-    const frames = Math.floor((clip.end - clip.start) * 10);
-    const inside = (1 + Math.floor(random() * (frames - 2))) / 10;
-    const canCut = frames > 3 && all.get(clip.path).freeze_at === undefined;
-    const commands = {
-      duplicate,
-      move: ({ text }) => displace(text, clip.path, other),
-      restack: ({ text }) => restacked(text, clip.path, row),
-      ...(clips.length > 5 && { remove }),
-      ...(canCut && {
-        splitHere,
-        freezeHere,
-        start: dragged("start", inside / 2),
-        end: dragged("end", -inside / 2),
-        speed: typed("speed", pick([0.5, 1, 1.5, 2])),
-      }),
-    };
-    const other = pick(clips.filter((one) => one !== clip)).path;
-    const row = pick(rows.filter((one) => one !== clip.path));
-    history.push(pick(Object.keys(commands)));
-    text = await run(text, commands[history.at(-1)], clip.path, clip.start + inside);
+    ["the first frame", [a, b], { time: 0 }, "a"],
+    ["a cut", [a, b], { time: 5 }, "b"],
+    ["the end", [a, b], { time: 10 }, "b"],
+    ["another clip is selected", [a, b], { time: 7, index: 0 }, "b"],
+    ["an inset and a logo", [logo, a, inset], {}, "a"],
+    ["a selected inset", [a, inset], { index: 1 }, "inset"],
+    ["a selected logo", [logo, a], { index: 0 }, "logo"],
+    ["no clip", [{ ...logo, z_index: 3 }, inset], {}, "inset"],
+    ["a scene", [{ type: "scene", elements: chain() }], { time: 6 }, "b"],
+    ["a box", [{ type: "box", duration: 2, elements: [logo] }], {}, "logo"],
+    ["a gap with a selection", [a, late], { time: 6, index: 1 }, "b"],
+  ]) {
+    const redacted = [...elementsOf({ elements: edited(elements, addRegion, where) }).values()].filter(
+      (one) => one.redact,
+    );
+    expect.soft(redacted, what).toMatchObject([{ name: expected, redact: [MIDDLE] }]);
   }
+  expect(() => edited([a, late], addRegion, { time: 6 })).toThrow("a video or an image");
+  expect(() => edited(chain({ redact: "{{regions}}" }), addRegion)).toThrow("A formula sets");
+});
+
+unit("a drag keeps a region on its source, and sets a keyframe of a field that has some", () => {
+  const area = areaOf(MIDDLE, {});
+  for (const [grip, by, expected] of [
+    [undefined, [0.1, -9], { x: "45%", y: "-10%" }],
+    [[0, 0.5], [-9, 0.1], { x: "0%", width: "65%" }],
+    [[1, 1], [0.1, -9], { width: "40%", height: "0.2%" }],
+  ])
+    expect.soft(fieldsOfArea(draggedArea(area, grip, by))).toEqual({ ...MIDDLE, ...expected });
+
+  const track = (...points) => ({ x: points.map(([time, value]) => ({ time, value: `${value}%` })) });
+  const moving = { ...MIDDLE, x: undefined, start: 1, end: 3, keyframes: track([1, 10], [3, 30]) };
+  const after = (command) => edited(chain({ redact: [moving] }), command, { index: 0 })[0].redact[0];
+  const movedAt = (time) => placeRegion(0, { time }, draggedArea(areaOf(moving, { time }), undefined, [0.05, 0.1]));
+  expect(after(movedAt(2))).toEqual({ ...moving, y: "50%", keyframes: track([1, 10], [2, 25], [3, 30]) });
+  expect(after(movedAt(3))).toEqual({ ...moving, y: "50%", keyframes: track([1, 10], [3, 35]) });
+  expect(after(trimRegion(0, "start", 3))).toEqual({ ...moving, start: 3, end: undefined });
+  expect(after(trimRegion(0, "end", 1))).toEqual({ ...moving, end: 1.001 });
+  expect(after(trimRegion(0, "end", 0.9))).toEqual({ ...moving, start: undefined, end: 0.901 });
+});
+
+unit("regions go with a pasted clip and into a component, and are the same in all shapes", () => {
+  const redact = [{ ...MIDDLE, x: "0%", start: 1 }];
+  expect(edited(chain({ redact }), cutAndPasted, { index: 0 })).toMatchObject([{ redact }]);
+
+  const variables = { ratio: { type: "enum", options: ["9:16", "16:9"], default: "9:16" } };
+  const design = { variables, width: undefined, aspect_ratio: "{{ratio}}", elements: chain({ redact }) };
+  const run = (composition, command) => JSON.parse(command(contextOf(composition, { index: 0 })).text);
+  const inOneShape = (command) => (context) =>
+    onEffectiveFields(
+      (context) => ({ ...command(context), kind: "field" }),
+      {},
+      { shapes: shapesOf(JSON.parse(context.text), {}), reach: "shape" },
+    )(context);
+  expect(run(design, inOneShape(addRegion)).elements).toEqual(chain({ redact: [...redact, MIDDLE] }));
+
+  const component = run(design, makeComponent("card"));
+  expect(component.define.card.redact).toEqual(redact);
+  expect(run(component, detach).elements[0].redact).toEqual(redact);
+  expect(run(component, inOneShape(addRegion)).elements[0].redact).toEqual([...redact, MIDDLE]);
+  expect(run(component, inOneShape(removeRegion(0))).elements[0].redact).toBeNull();
+});
+
+unit("an edit that would take a clip from under a saved design's blur shape is rejected", () => {
+  const tie = (start, length) => ({ time: { with: "a", offset: start }, duration: { of: "a", offset: length } });
+  const blur = (fields) => ({ type: "shape", name: "Blur", width: "40vmin", backdrop_blur: "4vmin", ...fields });
+  const whole = blur(tie());
+  const partial = [blur(tie(1, -3)), blur({ ...tie(1), duration: 2 }), { ...whole, keyframes: { x: [] } }];
+  const clip = { index: 1, time: 2 };
+  const raise = ({ text }) => restacked(text, "elements[1]", "elements[0]");
+  const reorder = ({ text }) => displace(text, "elements[1]", "elements[2]");
+  const retimings = [dragged("start", 1), dragged("end", -1), typed("speed", 2), typed("in_point", 2)];
+  const separations = [splitHere, freezeHere, duplicate, cutAndPasted, overlay, raise, group];
+  for (const cover of [whole, ...partial]) {
+    const after = (command) => edited([cover, ...chain()], command, clip);
+    for (const command of [...separations, ...(cover === whole ? [] : retimings)])
+      expect.soft(() => after(command), `${command} under ${JSON.stringify(cover)}`).toThrow("“Blur”");
+    for (const command of [reorder, addRegion, ...(cover === whole ? retimings : [])])
+      expect.soft(after(command)[0], String(command)).toEqual(cover);
+    expect(edited([cover, ...chain()], splitHere, { time: 7 })).toHaveLength(4);
+    expect(edited([cover, ...chain()], remove, { index: 0 })).toEqual(chain());
+  }
+  // A shape below its clip hides nothing.
+  expect(edited([...chain(), whole], duplicate, { index: 0 })).toHaveLength(4);
 });

@@ -32,10 +32,12 @@ const edited = (...input) => JSON.parse(editOf(...input).text);
 
 unit("a cutout has the framing of its clip in every shape, and neither its colour nor its audio", () => {
   const keys = [{ time: 0, value: 100 }];
+  const redact = [{ x: "0%", y: "0%", width: "50%", height: "50%" }];
   const clip = video("a", {
     time: 2,
     in_point: 1,
     letterbox: "blur",
+    redact,
     saturation: -100,
     volume: 50,
     motion: [{ type: "fade", time: 2.5 }],
@@ -56,6 +58,7 @@ unit("a cutout has the framing of its clip in every shape, and neither its colou
       time: 2,
       in_point: 1,
       fit: "contain",
+      redact,
       motion: [{ type: "fade", time: 0.5 }],
       keyframes: { zoom: keys },
       variants: [{ if: "tall", focus: "face" }],

@@ -10,6 +10,7 @@ import { estimate } from "../play/document/estimate";
 import { landingOf } from "../play/timeline/lanes";
 import {
   button,
+  choose,
   dragBy,
   dropOn,
   dropRows,
@@ -225,11 +226,11 @@ test("typing the output's file name leaves its variable alone", async ({ page })
   await expect(page.getByLabel("Name", { exact: true })).toHaveValue("Ana");
 });
 
-test("a blurred region is one click, and its handle rotates it", async ({ page }) => {
+test("a shape's handle rotates it", async ({ page }) => {
   await page.goto("/play");
   await replace(page, title());
-  await button(page, "Add blur").click();
-  await expectDraft(page).toHaveProperty("elements.0.backdrop_blur");
+  await choose(page, "Add shape", "Rectangle");
+  await expectDraft(page).toHaveProperty("elements.0.shape");
   await settled(page);
   const region = await page.locator("polygon[data-selected=true]").boundingBox();
   const knob = await page.getByTitle("Rotate").boundingBox();
@@ -256,7 +257,7 @@ test("Render offers to fit the pictures to a script's spoken length", async ({ p
 test("a search finds aiming, and a motion of another role", async ({ page }) => {
   await page.goto("/play");
   await replace(page, title());
-  await button(page, "Add blur").click();
+  await choose(page, "Add shape", "Rectangle");
   await page.getByLabel("Find a field").fill("aim");
   await expect(page.getByLabel("X", { exact: true })).toBeVisible();
   await button(page, "Motion").click();

@@ -130,7 +130,7 @@ interface CardProps {
 }
 
 function Card({ proof, source, general, label, extremes, onOpen }: CardProps): JSX.Element {
-  const { row, image, video, findings = [] } = proof;
+  const { row, image, video, findings = [], corrections = [] } = proof;
   const url = useMemo(() => image && URL.createObjectURL(image), [image]);
   useEffect(() => () => URL.revokeObjectURL(url ?? ""), [url]);
   const problems = findings
@@ -157,6 +157,11 @@ function Card({ proof, source, general, label, extremes, onOpen }: CardProps): J
           {first.severity === "failure" && `: ${first.message}`}
         </span>
       ))}
+      {corrections.length > 0 && (
+        <span class="finding muted" title={corrections.map(({ message }) => message).join("\n")}>
+          {plural(corrections.length, "correction")}
+        </span>
+      )}
       {reasons.length > 0 && (
         <span class="extremes" title={reasons.join("\n")}>
           {reasons.slice(0, MAX_EXTREMES).map((reason) => (

@@ -42,9 +42,9 @@ async function draw(input: BatchInput, row: Proof, signal: AbortSignal): Promise
       ...warning,
       severity: warning.fails ? "failure" : (WARNING_SEVERITIES.get(warning.code) ?? "warning"),
     }));
-    const { layout } = preview;
+    const { layout, corrections } = preview;
     const video = layout ? { width: layout.width, height: layout.height, duration: layout.duration } : undefined;
-    return { ...row, findings, image: imageOf(preview), video };
+    return { ...row, findings, corrections, image: imageOf(preview), video };
   } catch (error) {
     const { code, details, message } = asApiError(error);
     const isRejected = ROW_ERRORS.includes(code) && details.length > 0;

@@ -1,5 +1,5 @@
 /** The order of proofs. `framelane batch --proof` follows the same rules. */
-import type { BatchDryRunRow, BatchExtreme, FrameLayout, Problem } from "../../shared/api";
+import type { BatchDryRunRow, BatchExtreme, Correction, FrameLayout, Problem } from "../../shared/api";
 
 /** Rows that stand for one code and path. Without a limit, a problem of many rows would hide all others. */
 const EXAMPLES = 3;
@@ -15,6 +15,7 @@ export interface Finding extends Problem {
 /** A row. It has no findings until it is drawn or has failed. */
 export interface Proof extends BatchDryRunRow {
   findings?: Finding[];
+  corrections?: Correction[];
   image?: Blob;
   video?: Pick<FrameLayout, "width" | "height" | "duration">;
 }

@@ -2,7 +2,7 @@
  * The elements' boxes over the preview: a click or a marquee selects, a drag moves, handles resize and rotate, and a double click
  * edits a text or reframes a picture.
  */
-import type { CSSProperties, JSX } from "preact";
+import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { percent } from "../../shared/format";
 import { nudge, place } from "../commands/align";
@@ -43,6 +43,8 @@ import { probeOf, sourceOf } from "../state/sources";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
 import { type Drag, type Pointer, useDrag } from "../widgets/drag";
+import { Grip } from "./grip";
+import { Regions } from "./regions";
 import { type Motion, Sprites } from "./sprites";
 import { editWords } from "./words";
 
@@ -174,14 +176,6 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
     } else if (urlOf(placement)) ui.tell("To crop this picture, set its Fit to Cover, and resize its frame.");
     else editWords(placement.box.path);
   }
-  /** Handles are offset outwards, so that they do not cover the element, and are clamped to the canvas. */
-  function handleStyle({ quad, at }: Handle): CSSProperties {
-    const [x, y] = pointAt(quad, at);
-    const within = (fraction: number): string => percent(Math.max(0, Math.min(1, fraction)));
-    const outwards = (distance: number): string => percent((Math.sign(Math.round(distance)) - 1) / 2);
-    const translate = `${outwards(x - quad.centre[0])} ${outwards(y - quad.centre[1])}`;
-    return { left: within(x / layout.width), top: within(y / layout.height), translate };
-  }
   const extent = marquee ?? (gesture ?? chosen)?.quad;
   const knob = chosen && canRotate(chosen) ? knobOf(chosen) : undefined;
   const isPanPending = panned && panned.frame === frame && panned.step === store.present.value.id;
@@ -238,13 +232,18 @@ export function Boxes({ layout }: { layout: Layout }): JSX.Element {
           <path class="guide" d={axis ? `M0 ${line}H${layout.width}` : `M${line} 0V${layout.height}`} />
         ))}
       </svg>
-      {chosen && (
+      {chosen?.box.source && Boolean(chosen.element.redact) && !gesture && (
+        <Regions placement={chosen} source={chosen.box.source} {...{ zoom, drag }} />
+      )}
+      {chosen && store.region.value === undefined && (
         <div class="handles" hidden={gesture !== undefined}>
           {handlesOf(chosen).map((handle) => (
-            <i
-              data-handle={handle.name}
-              style={{ ...handleStyle(handle), cursor: `${handle.name}-resize` }}
-              onPointerDown={(event) => drag(event, dragOf(chosen, selection, handle))}
+            <Grip
+              name={handle.name}
+              layout={layout}
+              point={pointAt(handle.quad, handle.at)}
+              centre={handle.quad.centre}
+              onPress={(event) => drag(event, dragOf(chosen, selection, handle))}
             />
           ))}
           {knob && (

@@ -53,6 +53,8 @@ export interface Edit {
   time?: number;
   /** The path of a text that the user is about to type. */
   typing?: string;
+  /** The index of the region to choose in the selected element's `redact`, or null for none. */
+  region?: number | null;
 }
 
 /** It may run several times, so it has no side effects. It throws to tell the user why it does not apply. */

@@ -34,7 +34,7 @@ const ANGLE_SNAP = 3;
 /** These turn or scale about the anchor, or give its copies other sizes. */
 const PIVOTING = "z_rotation x_rotation y_rotation scale x_scale y_scale keyframes repeat".split(" ");
 
-const HANDLES: Record<string, Vector> = {
+export const HANDLES: Record<string, Vector> = {
   n: [0.5, 0],
   e: [1, 0.5],
   s: [0.5, 1],

@@ -20,7 +20,7 @@ import type { Span } from "../document/layout";
 import { successorsOf } from "../document/matching";
 import { itemsOf } from "./catalogue";
 import { type Command, type Context, type Edit, layoutOf, rounded, spanOf, withoutBrokenTransitions } from "./command";
-import { withCoversRaised, withCoversRetimed } from "./covers";
+import { withCoversKept } from "./covers";
 import { isThroughout, withSameLayout, withStart, withTies, withoutTies } from "./ties";
 
 /** An overlay that would start after the end still shows for this long. */
@@ -69,14 +69,13 @@ export function keepingOverlays(command: Command): Command {
   };
 }
 
-/** A command with all its repairs: covers and overlays follow their clips, and transitions across a new gap go. */
+/** A command with all its repairs: overlays follow their clips, and transitions across a new gap go. */
 export function repaired(command: Command): Command {
   const joined = (context: Context, edit: Edit): Edit =>
     movesClips(context.text, edit.text) ? withoutBrokenTransitions(context, edit) : edit;
-  // The covers need the layout of a valid composition, and the overlays may have transitions of their own.
-  const covered: Command = (context) =>
-    withCoversRetimed(context, joined(context, withCoversRaised(context, command(context))));
-  return (context) => joined(context, keepingOverlays(covered)(context));
+  const checked: Command = (context) => joined(context, withCoversKept(context, command(context)));
+  // The overlays may have transitions of their own.
+  return (context) => joined(context, keepingOverlays(checked)(context));
 }
 
 /** Audio that the end of the video newly cuts off fades out there. */

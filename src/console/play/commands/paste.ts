@@ -19,18 +19,8 @@ import { withFields, withValue, without } from "../document/json";
 import { listOf } from "../document/labels";
 import type { Layout } from "../document/layout";
 import { successorsOf } from "../document/matching";
-import {
-  captionsOf,
-  clipUnder,
-  coversOf,
-  idsOf,
-  mapIds,
-  masksOf,
-  referencesOf,
-  targetsOf,
-} from "../document/references";
+import { captionsOf, idsOf, mapIds, masksOf, referencesOf, targetsOf } from "../document/references";
 import { inserted } from "./arrange";
-import { footageInView, withCover } from "./blur";
 import { withOnTop } from "./captions";
 import {
   type Command,
@@ -43,7 +33,7 @@ import {
   spanOf,
   validated,
 } from "./command";
-import { withCoversRaised } from "./covers";
+import { rejectIfCovered } from "./covers";
 import { readyFor, withDefinitionsOf, withNamesOf } from "./definitions";
 import { withInnerTimesShifted } from "./ties";
 import { sceneInView, selectedScene } from "./presets";
@@ -59,10 +49,9 @@ export interface Copied {
   hasOriginals: boolean;
 }
 
-/** The paths of the masks, captions and covers that are copied with an element. */
+/** The paths of the masks and captions that are copied with an element. */
 function companionsOf(source: Composition, path: string): string[] {
-  const covers = coversOf(source, path).flatMap((cover) => [cover, ...masksOf(source, cover)]);
-  return [...masksOf(source, path), ...captionsOf(source, path), ...covers];
+  return [...masksOf(source, path), ...captionsOf(source, path)];
 }
 
 /** An element with its companions, with IDs that `target` lacks, and without times that depend on other elements. */
@@ -106,15 +95,14 @@ function timingOn(context: Context, scene: string, { layout }: Copied, path: str
 function transplanted(context: Context, copied: Copied, path: string, scene: string): Edit {
   const original = elementsOf(parse(copied.text)).get(path) ?? { type: "" };
   const source = parse(withInnerTimesShifted(copied.text, path, original, -Number(original.time ?? 0)));
+  rejectIfCovered(source, path);
   const target = parse(context.text);
   // In its own design, a use follows the present definition.
   const define = { ...(source.define as Values), ...(copied.hasOriginals && (target.define as Values)) };
   const fragment = extracted({ ...source, define }, path, target);
   const [element = { type: "" }, ...companions] = fragment.elements ?? [];
   let edit: Edit;
-  if (clipUnder(source, path)) {
-    edit = withCover({ ...context, selected: "" }, element);
-  } else if (clipsOf(source, "").has(path)) {
+  if (clipsOf(source, "").has(path)) {
     const span = spanOf(copied.layout, path);
     const duration = element.duration === "end" && span ? rounded(span.end - span.start) : element.duration;
     edit = withClip({ ...context, selected: scene }, { ...element, time: undefined, duration });
@@ -152,17 +140,7 @@ export function paste(copied: Copied): Command {
     const paths = outermost(copied.selection);
     const selection = paths.flatMap((path) => successors.get(path) ?? []);
     const isOnPage = (selected: string): boolean => selectedScene({ ...context, selected }) === scene;
-    // A cover lands on the clip in view.
-    function isOnItsClip(path: string): boolean {
-      const clip = clipUnder(parse(context.text), path);
-      return !clip || selection.includes(clip) || clip === footageInView({ ...context, selected: "" });
-    }
-    if (
-      copied.hasOriginals &&
-      selection.length === paths.length &&
-      selection.every(isOnPage) &&
-      selection.every(isOnItsClip)
-    )
+    if (copied.hasOriginals && selection.length === paths.length && selection.every(isOnPage))
       return forEach(duplicate)({ ...context, selection });
     // Clips in the order of play, and the others from back to front.
     const clips = [...clipsOf(source, "").keys()].filter((path) => paths.includes(path));
@@ -180,6 +158,6 @@ export function paste(copied: Copied): Command {
     const known = parse(context.text).variables ?? {};
     const added = Object.keys(parse(edit.text).variables ?? {}).filter((name) => !Object.hasOwn(known, name));
     if (added.length) edit.note = `Variables now has ${listOf(added)}.`;
-    return validated(context, withCoversRaised(context, edit));
+    return validated(context, edit);
   };
 }

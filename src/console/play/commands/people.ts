@@ -26,10 +26,10 @@ import { itemsOf } from "./catalogue";
 import { type Command, type Context, type Edit, type Inspection, rounded, validated } from "./command";
 import { stackOf } from "./stacking";
 
-/** The fields that decide which frame of a source shows, and where. Colour and audio do not move a person. */
+/** The fields that decide what shows of a source, and where. Colour and audio do not move a person. */
 const FRAMING =
   `type use values if unless repeat let visible source_url time duration in_point out_point speed fit_speed loop hold freeze_at
-  keep remove remove_silence follow fit focus zoom crop_top crop_bottom crop_left crop_right x y x_anchor y_anchor width
+  keep remove remove_silence follow redact fit focus zoom crop_top crop_bottom crop_left crop_right x y x_anchor y_anchor width
   height aspect_ratio scale x_scale y_scale x_rotation y_rotation z_rotation flip_horizontal flip_vertical opacity z_index
   border_radius mask_shape motion motion_blur`.split(/\s+/);
 /** A scene without elements needs a duration. */

@@ -50,7 +50,6 @@ export const SHAPES: Element[] = [
 export const PRESETS = {
   text: TEXT,
   image: { type: "image", width: "40vmin", height: "auto" },
-  blur: { type: "shape", name: "Blur", shape: "rectangle", width: "40vmin", height: "24vmin", backdrop_blur: "4vmin" },
   box: {
     type: "box",
     flex_direction: "column",

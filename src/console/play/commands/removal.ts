@@ -6,7 +6,6 @@ import {
   childrenOf,
   elementsOf,
   indexOf,
-  isObject,
   isWithin,
   labelOf,
   parentOf,
@@ -15,7 +14,7 @@ import {
   steps,
 } from "../document/composition";
 import { nodeAt, withFields, withValue, without } from "../document/json";
-import { type Reference, captionsOf, coversOf, idsOf, masksOf, referencesOf, targetsOf } from "../document/references";
+import { type Reference, captionsOf, idsOf, masksOf, referencesOf, targetsOf } from "../document/references";
 import type { Edit } from "./command";
 import { abandonedBy, withoutAbandoned } from "./definitions";
 
@@ -58,29 +57,14 @@ function ownMasks(composition: Composition, path: string): string[] {
   return masksOf(composition, path).filter((mask) => !shared.includes(elementsOf(composition).get(mask)?.id ?? ""));
 }
 
-/** The covers that do not reach beyond a clip. The others also hide its neighbours. */
-function ownCovers(composition: Composition, path: string): string[] {
-  const elements = elementsOf(composition);
-  return coversOf(composition, path).filter((cover) => {
-    const { time, duration } = elements.get(cover) ?? { type: "" };
-    if (!isObject(time) || !isObject(duration)) return false;
-    const delay = Number(time.offset ?? 0);
-    return delay >= 0 && delay + Number(duration.offset ?? 0) <= 0 && Number(duration.factor ?? 1) <= 1;
-  });
-}
-
 /** `layout` is that of `original`, if it has been drawn. Throws if another element needs this one. */
 export function removed(original: string, path: string, layout?: FrameLayout): Edit {
   const composition = parse(original);
   const elements = elementsOf(composition);
   const ids = idsOf(composition);
-  const covers = ownCovers(composition, path);
   const masks = ownMasks(composition, path);
   const captions = captionsOf(composition, path);
-  const coverMasks = covers.flatMap((cover) => ownMasks(composition, cover));
-  const roots = [path, ...masks, ...captions, ...covers, ...coverMasks].sort(
-    (one, other) => indexOf(other) - indexOf(one),
-  );
+  const roots = [path, ...masks, ...captions].sort((one, other) => indexOf(other) - indexOf(one));
   const withoutRoots = (text: string): string => roots.reduce((text, root) => without(text, steps(root)), text);
   function quoted(path: string): string {
     if (path.startsWith("define")) return `the component “${steps(path)[1]}”`;
@@ -95,7 +79,7 @@ export function removed(original: string, path: string, layout?: FrameLayout): E
       .find(({ value }) => targetsOf(value, ids).some((id) => !remaining.has(id)));
   }
 
-  const deleted = [quoted(path), masks.length && "its mask", captions.length && "its captions", ...covers.map(quoted)];
+  const deleted = [quoted(path), masks.length && "its mask", captions.length && "its captions"];
   const notes = new Set([`Deleted ${deleted.filter(Boolean).join(" and ")}.`]);
   let text = original;
   // The elements are removed last, so that paths match the layout. An emptied group leaves further references.

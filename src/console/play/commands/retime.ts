@@ -23,7 +23,7 @@ import { frameAt, shotsOf } from "../document/footage";
 import { nodeAt, withFields, withValue, without } from "../document/json";
 import { wordsOf } from "../document/labels";
 import { isBehindPeople } from "../document/people";
-import { clipUnder, coversOf, referencesOf } from "../document/references";
+import { referencesOf } from "../document/references";
 import { captionStyleOf } from "../document/twins";
 import { duplicated, inserted } from "./arrange";
 import { withCaptionsCopied } from "./captions";
@@ -38,7 +38,7 @@ import {
   withRoom,
   withoutBrokenTransitions,
 } from "./command";
-import { withCoverMoved, withCoversFrozen, withCoversSplit } from "./covers";
+import { rejectIfCovered } from "./covers";
 import { inSeconds, untied, withInnerTimesShifted, withTiesSplit } from "./ties";
 
 export type Grip = "body" | "start" | "end";
@@ -187,7 +187,6 @@ function withGripAt(context: Context, span: ElementSpan, grip: Grip, time: numbe
   };
   const edit: Edit = { text: withFields(context.text, steps(path), fields), selected: path };
   if (grip === "body") edit.text = withInnerTimesShifted(edit.text, path, element, by);
-  if (grip === "body") edit.text = withCoverMoved(context, edit.text, { path, start: time, end: span.end + by });
   if (isContainer(element) && "duration" in fields) edit.text = withContentToEnd(edit.text, layoutOf(context), span);
   if (grip === "end") edit.text = withEndKept(context, edit.text, span, time);
   let growth = grip === "end" ? time - span.end : -by;
@@ -228,7 +227,7 @@ function obstacleToSplit(element: Element, parent?: Element): string | undefined
   return isSingle(element) && isLinear(element) && canDrag(element, "end") ? undefined : "the template computes it";
 }
 
-/** Splits the selected element at the playhead, or else the clip there. A cover means its clip. Selects the second part. */
+/** Splits the selected element at the playhead, or else the clip there. Selects the second part. */
 export function split(given: Context, roles: MotionRoles): Edit {
   const context = untied(given, [given.selected]);
   const layout = layoutOf(context);
@@ -238,30 +237,22 @@ export function split(given: Context, roles: MotionRoles): Edit {
   const spans = layout.elements.filter(
     ({ start, end }) => Math.min(time - start, end - time) > 0.9 / layout.frame_rate,
   );
-  const selected = clipUnder(composition, context.selected) ?? context.selected;
   const span =
-    spans.find(({ path }) => path === selected && !captionStyleOf(elements.get(path))) ??
+    spans.find(({ path }) => path === context.selected && !captionStyleOf(elements.get(path))) ??
     spans.findLast(({ path }) => clipsOf(composition, parentOf(path)).has(path));
   const element = span && elements.get(span.path);
   if (!span || !element) throw new Error("Move the playhead into the element that you want to split.");
   const first = span.path;
   const { text: original, id } = named(context.text, first);
-  const covers = coversOf(composition, first);
+  rejectIfCovered(composition, first);
   const isNeededWhole = referencesOf(composition).some(
-    ({ owner, field, value, hasPhrase }) =>
-      value === id &&
-      !covers.includes(owner) &&
-      (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
+    ({ field, value, hasPhrase }) =>
+      value === id && (hasPhrase || ["mask", "of", "audio_source"].includes(String(field.at(-1)))),
   );
   const obstacle = isNeededWhole
     ? "a phrase, a mask, a waveform, a duration or a position needs all of it"
     : obstacleToSplit(element, elements.get(parentOf(first)));
   if (obstacle) throw new Error(`Cannot split “${labelOf(element)}”: ${obstacle}.`);
-  for (const cover of covers.flatMap((path) => elements.get(path) ?? [])) {
-    // Its keyframes are divided, and nothing refers to its parts.
-    const obstacle = obstacleToSplit({ ...cover, keyframes: undefined, if: undefined, unless: undefined });
-    if (obstacle) throw new Error(`Cannot split “${labelOf(cover)}” with its clip: ${obstacle}.`);
-  }
 
   const { text: copied, selected: second } = duplicated(original, first);
   let text = copied;
@@ -282,8 +273,7 @@ export function split(given: Context, roles: MotionRoles): Edit {
   edit(second, { time: { after: id }, ...startTrimmed(element, time - span.start), ...entrance }, "entrance");
   text = withTiesSplit(text, id, elementsOf(parse(text)).get(second) ?? element, time - span.start);
   text = withCaptionsCopied(text, first, second);
-  const seconds = { cut: time - span.start, length: span.end - span.start };
-  return withoutBrokenTransitions(context, withCoversSplit(text, { first, second }, seconds, roles));
+  return withoutBrokenTransitions(context, { text, selected: second });
 }
 
 /** Pauses the video at the playhead: it plays, holds that frame, and resumes. */
@@ -295,6 +285,5 @@ export function freeze(context: Context, roles: MotionRoles): Edit {
   const still = { ...look, name: "Freeze frame", freeze_at: rest.freeze_at ?? rest.in_point, duration: FREEZE_SECONDS };
   const first = childPath(parentOf(selected), indexOf(selected) - 1);
   const chained = chainedAfter(inserted(text, selected, inline(still)).text, selected, first);
-  const second = childPath(parentOf(selected), indexOf(selected) + 1);
-  return withRoom(context, withCoversFrozen(chained, second, selected));
+  return withRoom(context, { text: chained, selected });
 }

@@ -15,6 +15,7 @@ import { type Field, entryOf, fieldOf } from "../document/fields";
 import { nodeAt, withFields, withValue, without } from "../document/json";
 import { STILL_TIME, isStill } from "../document/requests";
 import type { Schema } from "../document/schema";
+import { newRegion } from "./redact";
 
 /** In a list, these ascend. */
 const POSITIONS = ["time", "start", "offset"];
@@ -46,11 +47,18 @@ function withFormat(original: string, format: unknown): string {
   return isAudio(composition) || nodeAt(text, to) ? cleared : withValue(cleared, to, time);
 }
 
+/** Only a fill has a colour. */
+function withRegionField(text: string, region: JSONPath, name: string, value: unknown): string {
+  const implied = { color: value ? { style: "fill" } : {}, style: value === "fill" ? {} : { color: undefined } }[name];
+  return withFields(text, region, { ...implied, [name]: value });
+}
+
 /** Sets a field, with those that it needs. `undefined` removes it. */
 export function withField(original: string, location: JSONPath, value: unknown): string {
   if (location.join() === "output_format") return withFormat(original, value);
-  if (value === undefined) return without(original, location);
   const owner = location.slice(0, -1);
+  if (owner.at(-2) === "redact") return withRegionField(original, owner, String(location.at(-1)), value);
+  if (value === undefined) return without(original, location);
   // An aspect ratio gives the other side.
   const onCanvas = nodeAt(original, ["aspect_ratio"]) ? {} : NEEDED_ON_CANVAS;
   const table = owner.length ? (owner.at(-2) === "elements" ? NEEDED_ON_ELEMENT : {}) : onCanvas;
@@ -67,6 +75,8 @@ export function withSeed(
   field: Field,
   previous?: unknown,
 ): string {
+  if (location.at(-1) === "redact") return withValue(original, location, [newRegion()]);
+  if (location.at(-2) === "redact") return withValue(original, location, newRegion());
   let text = original;
   /** Another element, preferably one with audio, as most references need that. */
   function someId(): string {
@@ -89,6 +99,7 @@ export function withSeed(
     if (field.isReference) return someId();
     if (POSITIONS.includes(name) || name === "end")
       return Math.min(range?.maximum ?? Infinity, position + Number(name === "end"));
+    if (range?.type === "string") return "50%";
     const number = Math.max(range?.minimum ?? 0, Math.min(range?.maximum ?? 1, 100));
     return (
       fallback ?? { number, boolean: true, color: COLORS[position ? 1 : 0], enum: options[0], text: "", url: "" }[kind]

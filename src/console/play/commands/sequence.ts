@@ -20,7 +20,6 @@ import {
   indexOf,
   inline,
   isContainer,
-  labelOf,
   parentOf,
   parse,
   scenesAbove,
@@ -29,7 +28,7 @@ import {
 import { withFields, without } from "../document/json";
 import { quantity } from "../document/lengths";
 import { isDraggable } from "../document/placement";
-import { coversOf, transitionsOf } from "../document/references";
+import { transitionsOf } from "../document/references";
 import { duplicated, inserted, reordered } from "./arrange";
 import { withCaptionsCopied } from "./captions";
 import {
@@ -43,7 +42,7 @@ import {
   withRoom,
   withoutBrokenTransitions,
 } from "./command";
-import { withCoversCopied } from "./covers";
+import { rejectIfCovered } from "./covers";
 import { levelOf, topLevel } from "./presets";
 import { removed } from "./removal";
 
@@ -109,10 +108,8 @@ function raised(composition: Composition, path: string): Values {
   const element = elementsOf(composition).get(path);
   if (!element || element.type === "audio" || containerAt(composition, parentOf(path))?.type === "box") return {};
   const y = quantity(element.y ?? "50%");
-  // Covers would stay behind.
   const moves =
     y?.unit === "%" &&
-    !coversOf(composition, path).length &&
     isDraggable(element, "y") &&
     element.type !== "scene" &&
     // A component's box may fill the canvas, and draw only in a part of it.
@@ -132,18 +129,19 @@ function inPlace(path: string): Command {
 /** The copy of a clip plays after it. */
 export function duplicate(context: Context): Edit {
   const { text, selected } = context;
+  rejectIfCovered(parse(text), selected);
   const clip = clipsOf(parse(text), parentOf(selected)).get(selected);
   const edit = duplicated(text, selected);
   if (!clip) {
     const fields = raised(parse(text), selected);
-    const copy = withCoversCopied(withFields(edit.text, steps(edit.selected), fields), selected, edit.selected);
+    const copy = { ...edit, text: withFields(edit.text, steps(edit.selected), fields) };
     if (!fields.y) return copy;
     const offers = [{ label: "Keep it in place", command: inPlace(selected), isInstead: true }];
     return { ...copy, offers, note: "The copy has moved a little, so that both show." };
   }
   if (isSingle(clip) && !isSequenced(text, selected))
     edit.text = withCaptionsCopied(chainedAfter(edit.text, edit.selected, selected), selected, edit.selected);
-  return withRoom(context, withoutBrokenTransitions(context, withCoversCopied(edit.text, selected, edit.selected)));
+  return withRoom(context, withoutBrokenTransitions(context, edit));
 }
 
 /** Moves an element in its list. A chain that played in the order of the list continues to. */
@@ -194,14 +192,9 @@ export function overlay(context: Context): Edit {
   const { selected } = context;
   const composition = parse(context.text);
   const chain = chainOf(composition, selected);
-  const siblings = childrenOf(composition, parentOf(selected));
-  const clip = siblings.get(selected);
+  const clip = elementsOf(composition).get(selected);
   if (chain.length < 2 || isContainer(clip)) throw new Error("Select one of several clips to put it over the others.");
-  const cover = siblings.get(coversOf(composition, selected)[0] ?? "");
-  if (cover)
-    throw new Error(
-      `“${labelOf(cover)}” would miss the smaller picture. Delete it, choose Overlay, and then add it again.`,
-    );
+  rejectIfCovered(composition, selected);
   const layout = layoutOf(context);
   const lengthOf = (path: string): number => (spanOf(layout, path)?.end ?? 0) - (spanOf(layout, path)?.start ?? 0);
   const below = chain.filter((path) => path !== selected).slice(Math.max(0, chain.indexOf(selected) - 1));

@@ -81,7 +81,8 @@ function movedBoxes(
     moves.set(path, move);
     const position = perAxis((axis) => (box.position[axis] ?? 0) + own.by[axis]);
     const moved = (corners: number[]): number[] => pointsOf(corners).flatMap(move);
-    return [{ ...box, path, position, corners: moved(box.corners), parts: box.parts?.map(moved) }];
+    const source = box.source && { ...box.source, corners: moved(box.source.corners) };
+    return [{ ...box, path, position, source, corners: moved(box.corners), parts: box.parts?.map(moved) }];
   });
 }
 

@@ -35,7 +35,7 @@ export interface Field {
   description?: string;
   /** An enum's values, otherwise suggestions. */
   options: string[];
-  /** The schema of its numbers. */
+  /** The schema of its numbers, or of its percentages if it takes nothing else. */
   range?: Schema;
   /** The schemas of its objects and arrays. */
   groups: Schema[];
@@ -52,9 +52,10 @@ export interface Field {
 }
 
 const isNumeric = ({ type }: Schema): boolean => type === "number" || type === "integer";
+const isPercentage = (schema?: Schema): boolean => Boolean(schema?.pattern?.endsWith("%$"));
 
 function kindOf(root: Schema, variants: Schema[]): Field["kind"] {
-  if (variants.some(isNumeric)) return "number";
+  if (variants.some(isNumeric) || isPercentage(variants[0])) return "number";
   if (variants.some(({ format }) => format === "uri")) return "url";
   if (variants.some(({ type }) => [type].flat().includes("string")))
     return variants.some((one) => one.format === "color" || one === root.$defs?.gradient) ? "color" : "text";
@@ -77,7 +78,7 @@ export function fieldOf(root: Schema, name: string, property: Schema, parent?: S
     kind,
     description: property.description,
     options: options.filter((option) => !unsupported.includes(option)).map(asText),
-    range: variants.find(isNumeric),
+    range: variants.find(isNumeric) ?? variants.find(isPercentage),
     groups: variants.filter((one) => hasType(one, "object") || hasType(one, "array")),
     isReference: /^(IDs?|`id`) of |with this ID/.test(property.description ?? ""),
     isRequired: parent?.required?.includes(name) ?? false,
@@ -133,8 +134,9 @@ export function fieldsIn(root: Schema, group: Field, value: Values): Field[] {
     .flatMap((kind) => declaredFields(root, kind))
     .filter((field, index, all) => all.findIndex(({ name }) => name === field.name) === index);
   const own = fields.filter(({ name }) => !DIRECTIVES.includes(name));
+  const showsAll = own.length <= SMALL_GROUP || schema === root.$defs?.redaction;
   return fields.map((field) => {
-    const isPlain = own.length <= SMALL_GROUP && own.includes(field) && field.kind !== "group";
+    const isPlain = showsAll && own.includes(field) && field.kind !== "group";
     return { ...field, isCommon: isPlain || field.isRequired || COMMON_IN_GROUP.includes(field.name) };
   });
 }
@@ -185,8 +187,9 @@ export function amountOf(value: unknown): { amount: number; unit: string } | und
 }
 
 /** The JSON value of typed text. What does not suit the field stays a string, which the server reports. */
-export function typedValue({ kind }: Field, typed: string): unknown {
+export function typedValue({ kind, range }: Field, typed: string): unknown {
   if (kind === "boolean" && (typed === "true" || typed === "false")) return typed === "true";
   const number = amountOf(typed);
-  return kind === "number" && number?.unit === "" ? number.amount : typed;
+  if (kind !== "number" || number?.unit !== "") return typed;
+  return isPercentage(range) ? `${number.amount}%` : number.amount;
 }

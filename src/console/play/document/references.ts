@@ -170,15 +170,6 @@ export function clipUnder(composition: Composition, path: string): string | unde
   return clips.find(([, clip]) => clips.length === 1 || conditionOf(clip) === conditionOf(cover))?.[0];
 }
 
-/** The paths of the siblings that cover a clip. */
-export function coversOf(composition: Composition, path: string): string[] {
-  const siblings = childrenOf(composition, parentOf(path));
-  const id = siblings.get(path)?.id;
-  return [...siblings]
-    .filter(([other, element]) => id && coveredId(element) === id && clipUnder(composition, other) === path)
-    .map(([cover]) => cover);
-}
-
 /** The transitions between the children of `parent`. */
 export function transitionsOf(composition: Composition, parent: string): { location: JSONPath; transition: Values }[] {
   const { transitions } = containerAt(composition, parent) ?? {};

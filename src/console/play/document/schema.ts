@@ -18,6 +18,7 @@ export interface Schema {
   const?: string;
   type?: string | string[];
   format?: string;
+  pattern?: string;
   minimum?: number;
   maximum?: number;
   maxLength?: number;

@@ -21,9 +21,8 @@ import { type Shapes, conditionOf, dependenceOf, splitCondition, within } from "
 
 /** These say what an element is and when it plays, which is the same in every shape. */
 const CONTENT =
-  "type name morph_name text spans words speech script source_url captions_url time duration in_point out_point speed".split(
-    " ",
-  );
+  `type name morph_name text spans words speech script source_url redact captions_url time duration in_point
+  out_point speed`.split(/\s+/);
 /** If a definition takes one of these from a parameter, an edit changes that parameter's value. */
 const PASSED = ["text", "source_url"];
 

@@ -20,7 +20,7 @@ import { OriginMark } from "./reach";
 
 const ITEMS_PER_PAGE = 50;
 /** These start unfolded. */
-const OPEN = ["speech", "motion", "effects"];
+const OPEN = ["speech", "motion", "effects", "redact"];
 
 interface FieldsProps {
   /** Its holders have the objects. */
@@ -114,6 +114,7 @@ export function Entry({ panel: outer, label, field, isNew, onFocus }: EntryProps
   // An object that the user adds is unfolded.
   const [isOpen, setOpen] = useState(isNew || !groups.length || OPEN.includes(field.name));
   const [added, setAdded] = useState<number>();
+  const unfolded = field.name === "redact" ? (store.region.value ?? added) : added;
   const [pages, setPages] = useState(1);
   const panel = { ...outer, selected: path, holders };
   const isScalar = field.kind === "group" ? !groups.length && value !== undefined : groups.length < holders.length;
@@ -147,6 +148,7 @@ export function Entry({ panel: outer, label, field, isNew, onFocus }: EntryProps
     const count = itemsOf(holders[0]?.value).length;
     setOpen(true);
     setAdded(count);
+    if (field.name === "redact") ui.regionIndex.value = count;
     setPages(Math.floor(count / ITEMS_PER_PAGE) + 1);
     change(panel, (text, { path, location, value }) => {
       const scope = { ...panel, selected: path };
@@ -220,11 +222,11 @@ export function Entry({ panel: outer, label, field, isNew, onFocus }: EntryProps
         <div class="fields">
           {rows.slice(0, pages * ITEMS_PER_PAGE).map((holders, index) => (
             <Entry
-              key={`${index} ${index === added}`}
+              key={`${index} ${index === unfolded}`}
               panel={{ ...panel, holders }}
               label={`${label} ${index + 1}`}
               field={itemField(holders[0]?.value)}
-              isNew={index === added}
+              isNew={index === unfolded}
             />
           ))}
           {rows.length > pages * ITEMS_PER_PAGE && (

@@ -1,4 +1,4 @@
-/** The composition's errors and warnings. A click selects the element, and its place in the JSON. */
+/** The composition's errors, warnings and corrections. A click selects the element, and its place in the JSON. */
 import type { JSX } from "preact";
 import { plural } from "../../shared/format";
 import { showShape } from "../canvas/shapes";
@@ -6,7 +6,7 @@ import { labelOf } from "../document/composition";
 import { elementAt } from "../document/json";
 import type { Diagnostic } from "../state/diagnostics";
 import { focus } from "../state/dispatch";
-import { checked } from "../state/preview";
+import { checked, frame } from "../state/preview";
 import { otherShapes } from "../state/shapes";
 import * as store from "../state/store";
 import * as ui from "../state/ui";
@@ -26,6 +26,7 @@ export function ProblemList(): JSX.Element {
   const { text, diagnostics = [] } = checked.value ?? {};
   const elements = store.elements.value;
   const others = otherShapes.value;
+  const corrections = frame.value?.corrections ?? [];
   const shown = store.shapes.value?.current.label;
   const hasNone = diagnostics.length === 0 && others.every(({ problems }) => !problems.length);
   const verdict = others.every(({ isChecked }) => isChecked) ? "No problems." : `No problems in ${shown}.`;
@@ -62,18 +63,30 @@ export function ProblemList(): JSX.Element {
   // Each error needs a correction of its own.
   const groups = groupBy(diagnostics, (diagnostic) => (diagnostic.severity === "error" ? diagnostic : diagnostic.code));
   return (
-    <div class="problems" role="log" aria-label="Problems">
-      {hasNone && <span class="muted">{text === undefined ? "Not checked yet." : verdict}</span>}
-      {groups.map((group) =>
-        group.length === 1 ? (
-          entry(group[0])
-        ) : (
-          <Group key={group[0].code} count={plural(group.length, "warning")} first={group[0]} tone="warn">
-            {group.map((problem) => entry(problem))}
-          </Group>
-        ),
+    <div class="problems">
+      <div role="log" aria-label="Problems">
+        {hasNone && <span class="muted">{text === undefined ? "Not checked yet." : verdict}</span>}
+        {groups.map((group) =>
+          group.length === 1 ? (
+            entry(group[0])
+          ) : (
+            <Group key={group[0].code} count={plural(group.length, "warning")} first={group[0]} tone="warn">
+              {group.map((problem) => entry(problem))}
+            </Group>
+          ),
+        )}
+        {others.flatMap((other) => other.problems.map((problem) => entry(problem, other)))}
+      </div>
+      {corrections.length > 0 && (
+        <details class="group muted">
+          <summary>{plural(corrections.length, "correction")}</summary>
+          {corrections.map(({ path, used_at, message }) => (
+            <button onClick={() => focus(used_at ?? path)}>
+              <b>{withLabels(used_at ?? path)}</b> {withLabels(message)}
+            </button>
+          ))}
+        </details>
       )}
-      {others.flatMap((other) => other.problems.map((problem) => entry(problem, other)))}
     </div>
   );
 }

@@ -23,6 +23,7 @@ import { ComponentSection, askForComponent } from "./component";
 import { Fields } from "./nested";
 import { type Panel, change, errorsAt } from "./property";
 import { ReachChoice } from "./reach";
+import { RegionTimes } from "./region-times";
 import { LABELS, STYLES, kindOf, sectionsOf } from "./sections";
 
 export const SIZES = [
@@ -144,6 +145,7 @@ export function Properties(shared: Omit<Panel, "errors" | "selected" | "holders"
   const extras: Record<string, JSX.Element | false> = {
     Size: <Ratios panel={panel} />,
     Style: <Styles panel={panel} element={element} />,
+    Blur: !isOneOfSeveral && Boolean(element?.redact) && <RegionTimes />,
     Content: kindOf(element) === "captions" && <button onClick={() => editWords(selected)}>Correct the words…</button>,
   };
   return (

@@ -20,9 +20,9 @@ const SECTIONS: Record<string, Record<string, string>> = {
   },
   text: { Content: "text spans counter", Font: `${FONT} text_fit`, Style: "background_color stroke_color", ...PLACED },
   captions: { Content: "captions_url max_words", Style: "word_animation background_color", Font: FONT, ...PLACED },
-  image: { Picture: PICTURE, ...PLACED, Color: COLOR },
-  video: { Picture: PICTURE, Playback: `in_point out_point speed ${AUDIO}`, ...PLACED, Color: COLOR },
-  media: { Picture: PICTURE, Playback: "volume muted", ...PLACED, Color: COLOR },
+  image: { Blur: "redact", Picture: PICTURE, ...PLACED, Color: COLOR },
+  video: { Blur: "redact", Picture: PICTURE, Playback: `in_point out_point speed ${AUDIO}`, ...PLACED, Color: COLOR },
+  media: { Blur: "redact", Picture: PICTURE, Playback: "volume muted", ...PLACED, Color: COLOR },
   audio: { Audio: `source_url speech ${AUDIO}`, Timing: "time duration in_point out_point visible" },
   shape: { Shape: "qr backdrop_blur fill border_radius stroke stroke_width", ...PLACED },
   waveform: { Waveform: "style color bars", ...PLACED },
@@ -30,10 +30,12 @@ const SECTIONS: Record<string, Record<string, string>> = {
   scene: { Scene: "background_color", ...PLACED },
 };
 /** A section has these only while they are set. */
-const IF_SET = "text spans counter captions_url word_animation speech qr stroke_color backdrop_blur".split(" ");
+const IF_SET = "text spans counter captions_url word_animation speech qr stroke_color backdrop_blur redact".split(" ");
 /** These differ between the elements of a selection. */
 const INDIVIDUAL =
-  "text spans counter captions_url source_url speech qr x y width height time visible in_point out_point".split(" ");
+  "text spans counter captions_url source_url redact speech qr x y width height time visible in_point out_point".split(
+    " ",
+  );
 
 export const LABELS: Record<string, string> = {
   alpha: "Transparent",

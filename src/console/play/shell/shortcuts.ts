@@ -6,6 +6,7 @@ import { forEach } from "../commands/command";
 import { selectable } from "../commands/flow";
 import { group, ungroup } from "../commands/grouping";
 import { type Copied, paste } from "../commands/paste";
+import { removeRegion } from "../commands/redact";
 import { duplicate, remove } from "../commands/sequence";
 import { stackOf, stepped } from "../commands/stacking";
 import { EMPHASES, withStyle } from "../commands/word-styles";
@@ -92,13 +93,15 @@ function selectionAction(event: KeyboardEvent): (() => unknown) | undefined {
   if (key === "F2") return () => renameElement(selected);
   if (chord === "g") return () => run(shiftKey ? ungroup : group);
   const isKeyframe = ui.keyframe.value?.step === store.present.value && ui.keyframe.value.time === ui.time.value;
-  if (key === "Delete" || key === "Backspace") return () => run(isKeyframe ? removeKeyframe : forEach(remove));
+  const region = store.region.value;
+  const deletion = region === undefined ? forEach(remove) : removeRegion(region);
+  if (key === "Delete" || key === "Backspace") return () => run(isKeyframe ? removeKeyframe : deletion);
   if (key === "Escape") return () => select([]);
   if (key === "Enter" && !target.closest("button")) return () => editWords(selected);
   if (arrow?.[1] && altKey) return () => run(stepped(arrow[1]));
-  // In the timeline, and on footage that fills the canvas, the arrows step through frames.
+  // In the timeline, on footage that fills the canvas and on a region, the arrows step through frames.
   const isMovable = placements.value.some(({ box, fillsCanvas }) => box.path === selected && !fillsCanvas);
-  if (!arrow || altKey || !isMovable || target.closest(".timeline, .outline")) return undefined;
+  if (!arrow || altKey || !isMovable || region !== undefined || target.closest(".timeline, .outline")) return undefined;
   return () => run(nudge(placements.value, store.selection.value, times(arrow, shiftKey ? LONG_STEP : 1)));
 }
 

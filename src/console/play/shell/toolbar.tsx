@@ -4,11 +4,11 @@ import { useRef } from "preact/hooks";
 import { Dialog } from "../../shared/components";
 import { usePoll } from "../../shared/hooks";
 import { inserted } from "../commands/arrange";
-import { withCover } from "../commands/blur";
 import { transcribe, withVoice, withWaveform } from "../commands/captions";
 import { type MotionRoles, addEffect, addMotion } from "../commands/catalogue";
 import type { Command } from "../commands/command";
 import { PRESETS, SHAPES, onPage, withPreset } from "../commands/presets";
+import { addRegion } from "../commands/redact";
 import { withClip } from "../commands/sequence";
 import { FOOTAGE } from "../document/clips";
 import {
@@ -48,7 +48,6 @@ function apply(command: Command): void {
 }
 
 function add(preset: Element): Command {
-  if (preset === PRESETS.blur) return (context) => withCover(context, preset);
   return preset.type === "scene"
     ? (context) => withClip(context, preset)
     : onPage((context) => withPreset(context, preset));
@@ -193,7 +192,8 @@ export function Toolbar({ capabilities }: { capabilities: Capabilities }): JSX.E
       <hr />
       <IconButton icon="shape" label="Add shape" caption="Shape" onClick={showShapes} />
       <IconButton icon="image" label="Add image" caption="Image" onClick={addImage} />
-      {(["blur", "box", "scene"] as const).map(preset)}
+      <IconButton icon="blur" label="Add blur" caption="Blur" onClick={() => apply(addRegion)} />
+      {(["box", "scene"] as const).map(preset)}
     </div>
   );
 }

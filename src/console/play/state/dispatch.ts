@@ -167,6 +167,7 @@ function commit(command: Command, options: Options): Edit {
   }
   if (edit.startsKeyframing) ui.keyframing.value = edit.selected;
   else if (!keepsSelection) ui.keyframing.value = undefined;
+  if (edit.region !== undefined || !keepsSelection) ui.regionIndex.value = edit.region ?? undefined;
   if (edit.typing) ui.typing.value = edit.typing;
   if (edit.time !== undefined) ui.time.value = edit.time;
   return edit;
@@ -221,6 +222,7 @@ export function run(command: Command, options?: Options): void {
 
 export function travel(direction: "undo" | "redo"): void {
   ui.message.value = {};
+  ui.regionIndex.value = undefined;
   store[direction]();
 }
 
@@ -229,6 +231,7 @@ export function select(selection: string[]): void {
     const path = selection.at(-1);
     if (path && path !== ui.keyframing.value) ui.keyframing.value = undefined;
     if (path && !store.selection.value.includes(path) && ui.message.value.isOfEdit) ui.message.value = {};
+    ui.regionIndex.value = undefined;
     store.amend({ selection, group: undefined });
     ui.side.value = selection.length ? "Properties" : "Variables";
   });

@@ -34,6 +34,7 @@ export interface Frame extends Validation, Known {
   /** The `preview_width` of its request. */
   width: number;
   warnings: PreviewImage["warnings"];
+  corrections: PreviewImage["corrections"];
 }
 
 /** What the server says about a text. An invalid one has no layout. */
@@ -176,7 +177,7 @@ async function draw({ valid, time, width }: { valid?: Validation; time: number; 
   try {
     const drawn = await request<PreviewImage>("POST", "v1/preview", frameRequest(text, values, time, width), AS_JPEG);
     if (!drawn.layout) throw new Error("The preview has no layout.");
-    const { warnings } = drawn;
+    const { warnings, corrections } = drawn;
     const composition = parse(text);
     const layout = joined(drawn.layout, composition, expanded, time);
     const url = URL.createObjectURL(imageOf(drawn));
@@ -184,7 +185,7 @@ async function draw({ valid, time, width }: { valid?: Validation; time: number; 
     // An image element may still be loading it.
     setTimeout(() => URL.revokeObjectURL(previous), RETRY_MS);
     batch(() => {
-      lastFrame.value = { ...valid, composition, layout, time, width, warnings, url };
+      lastFrame.value = { ...valid, composition, layout, time, width, warnings, corrections, url };
       store.drawn.value = lastFrame.value;
     });
     findings.value = { ...valid, diagnostics: locate(text, violationsIn(drawn)) };

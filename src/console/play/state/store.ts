@@ -5,10 +5,11 @@ import { type Values, compositionOf, elementsOf } from "../document/composition"
 import { keptIn } from "../document/kept";
 import { type Kept, effective } from "../document/layers";
 import type { Known } from "../document/layout";
+import { regionsOf } from "../document/regions";
 import { shapesOf } from "../document/shapes";
 import { rowValues, valuesOf, without, withoutStaleCaptions } from "../document/values";
 import { withEntered } from "../projects/saving";
-import { batch, copyIndex, time } from "./ui";
+import { batch, copyIndex, regionIndex, time } from "./ui";
 
 const UNDO_STEPS = 1000;
 
@@ -96,6 +97,11 @@ export const composition = computed(() => written.value && effective(written.val
 export const elements = computed(() => elementsOf(composition.value));
 export const selection = computed(() => present.value.selection.filter((path) => elements.value.has(path)));
 export const selected = computed(() => selection.value.at(-1) ?? "");
+/** The index of the chosen region, if the selected element still has it. */
+export const region = computed(() => {
+  const index = regionIndex.value;
+  return index !== undefined && regionsOf(elements.value.get(selected.value))[index] ? index : undefined;
+});
 /** The variable that chooses the shape in view is no part of the design, if that has a shape to open in. */
 export const viewVariables = computed(() => {
   const { variable = "", all = [] } = shapes.value ?? {};

@@ -27,6 +27,8 @@ export const typing = signal<string>();
 export const keyframe = signal<{ step: object; time: number }>();
 /** The path of the element whose keyframes the user is setting, until another is selected. */
 export const keyframing = signal<string>();
+/** Which region of the selected element's `redact` was clicked or added. */
+export const regionIndex = signal<number>();
 export const dialog = signal<JSX.Element>();
 /** The outcome of the last action. */
 export const message = signal<Message>({});

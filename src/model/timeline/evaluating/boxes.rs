@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::composition::time::MediaTime;
-use crate::scene::Homography;
-use crate::timeline::Timeline;
+use crate::scene::{Content, Homography, Layer};
+use crate::timeline::{MediaInfo, Timeline};
 
 /// The timing of a composition, and the boxes of one frame.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -65,6 +65,45 @@ pub struct ElementBox {
     /// Whether a `box` positions it, so that it takes no `x` and `y`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_flow: bool,
+    /// For a video or image: its source.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<SourceBox>,
+}
+
+/// The source of a video or image in a frame, to which the regions of `redact` refer.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct SourceBox {
+    /// The corners of the upright, uncropped source, in canvas pixels: x and y of its top left, top right, bottom right and
+    /// bottom left.
+    pub corners: [f64; 8],
+    /// The source time of its frame, in seconds. A still image has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<f64>,
+}
+
+/// `transform` maps the layer's box to the canvas.
+fn source_box(layer: &Layer, transform: &Homography, info: &MediaInfo) -> Option<SourceBox> {
+    let cropped = layer.camera.sees(layer.area, layer.size);
+    let width = cropped.width / layer.part.width;
+    let height = cropped.height / layer.part.height;
+    let left = cropped.x - layer.part.x * width;
+    let top = cropped.y - layer.part.y * height;
+    let corners = corners_of([left, top, left + width, top + height], transform)?;
+    let nanos = match layer.content {
+        Content::Video { frame, .. } if info.moves() => info.video.as_ref()?.frames.time(frame),
+        _ => None,
+    };
+    let time = nanos.map(|nanos| MediaTime::from_nanos(nanos).as_f64());
+    Some(SourceBox { corners, time })
+}
+
+/// `None`: a 3D rotation puts a corner at infinity, which JSON cannot express.
+fn corners_of([left, top, right, bottom]: [f64; 4], transform: &Homography) -> Option<[f64; 8]> {
+    let [a, b, c, d] = [(left, top), (right, top), (right, bottom), (left, bottom)]
+        .map(|point| transform.apply(point));
+    let corners = [a.0, a.1, b.0, b.1, c.0, c.1, d.0, d.1];
+    let is_finite = corners.iter().all(|value| value.is_finite());
+    is_finite.then_some(corners)
 }
 
 impl Timeline {
@@ -128,28 +167,31 @@ impl Timeline {
                 let layer = self.unclipped_layer(element, at)?;
                 Some((
                     self.ink(element, &layer, at)?,
-                    layer.transform.then(outer),
                     self.inherited(element, at)?.transform.then(outer),
+                    layer,
                 ))
             });
-            let Some(([left, top, right, bottom], transform, around)) = found else {
+            let Some((ink, around, layer)) = found else {
                 continue;
             };
+            let transform = layer.transform.then(outer);
             let (width, height) = self.canvas_at(element, Some(at));
             let (x, y) = (visual.x.pixels(width), visual.y.pixels(height));
             let [origin, along_x, along_y] =
                 [(x, y), (x + 1.0, y), (x, y + 1.0)].map(|point| around.apply(point));
-            let [a, b, c, d] = [(left, top), (right, top), (right, bottom), (left, bottom)]
-                .map(|point| transform.apply(point));
-            let corners = [a.0, a.1, b.0, b.1, c.0, c.1, d.0, d.1];
             let axes = [
                 along_x.0 - origin.0,
                 along_x.1 - origin.1,
                 along_y.0 - origin.0,
                 along_y.1 - origin.1,
             ];
-            // A 3D rotation can put a corner at infinity, which JSON cannot express.
-            if corners.iter().chain(&axes).all(|value| value.is_finite()) {
+            if let Some(corners) = corners_of(ink, &transform)
+                && axes.iter().all(|value| value.is_finite())
+            {
+                let source = self
+                    .source_of(element.index)
+                    .filter(|_| element.is_footage())
+                    .and_then(|(_, info)| source_box(&layer, &transform, info));
                 boxes.push(ElementBox {
                     path: element.path().to_owned(),
                     used_at: None,
@@ -158,6 +200,7 @@ impl Timeline {
                     container: [width, height],
                     axes,
                     in_flow: element.is_in_flow(),
+                    source,
                 });
             }
             if element.scene().is_some() {
