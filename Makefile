@@ -133,7 +133,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: designs:: redaction:: end_to_end::laws:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=100 $(TEST) --test end_to_end -- recordings::jitter
 	FRAMELANE_CASES=300 FRAMELANE_FUZZ_SECONDS=600 $(TEST) --test template_memory
-	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls::
+	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls:: segment::tests::redact::
 	$(TEST) --test api -- --ignored api::batch_archives::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture
@@ -224,7 +224,7 @@ pictures: setup-test speech ## regenerate the contact sheets, strips and illustr
 golden-diff: setup-test ## render the previous version of changed goldens (NAMES="text_bold")
 	@.ci/golden-diff $(NAMES)
 
-bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, designs, elements, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, repeats, ripple, scale, scale-short, speech, static, templates, threads, untuned, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
+bench: ## wall time against ffmpeg and melt (ONLY="lut pip" PAIRS=1; ONLY=audio, batch, blurs, broken-rows, cache, copy, cuts, denoise, designs, elements, everyday, exports, graphics, host, jobs, large-photo, late, layout, morph, people, personal, phones, play, points, preroll, proofs, ranges, redact, repeats, ripple, scale, scale-short, speech, static, templates, threads, untuned, uses, voices, window or words; FIELDS=1: the cost of single fields; FORMER=binary: against that build)
 	@.ci/setup bench
 	$(RELEASE) $(if $(findstring speech,$(ONLY))$(findstring jobs,$(ONLY))$(findstring voices,$(ONLY))$(findstring templates,$(ONLY))$(findstring phones,$(ONLY)),--bin framelane-speech) $(if $(findstring scale,$(ONLY))$(FORMER),--bin s3)
 ifeq ($(ONLY),play)

@@ -43,6 +43,8 @@ pub(crate) struct CapabilitiesBody {
     animation_presets: Features,
     /// Word animation styles.
     word_animations: Features,
+    /// Styles of `redact`.
+    redact_styles: Features,
     /// Effect types.
     effects: Features,
     /// Effects that flash more than three times per second and can trigger seizures (WCAG 2.3.1).
@@ -142,6 +144,7 @@ pub(crate) async fn capabilities(
         motion_roles: features.motion_roles,
         animation_presets: features.animation_presets.into(),
         word_animations: features.word_animations.into(),
+        redact_styles: features.redact_styles.into(),
         effects: features.effects.into(),
         photosensitive_effects: features.photosensitive_effects,
         transitions: features.transitions.into(),

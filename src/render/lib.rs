@@ -25,6 +25,7 @@ pub mod overlay;
 pub mod path;
 mod pixels;
 pub mod planar;
+mod redact;
 pub mod reference;
 mod scanlines;
 mod shape;

@@ -75,6 +75,7 @@ pub fn base(scene: &Scene, planes: impl Fn(Digest) -> Option<(u32, u32)>) -> Opt
             && layer.blend == Blend::NONE
             && layer.passes.is_empty()
             && !layer.removes_background
+            && !layer.content.is_redacted()
             && layer.camera == Camera::STILL
             && layer.decoration.is_none()
             && layer.distortion.is_none()
@@ -107,10 +108,7 @@ mod tests {
 
     fn clip(x: f64, opacity: f64) -> Layer {
         Layer {
-            content: Content::Video {
-                source: CLIP,
-                frame: 0,
-            },
+            content: Content::video(CLIP, 0),
             opacity,
             ..layer((20.0, 10.0), shift(x, 0.0))
         }
@@ -145,6 +143,15 @@ mod tests {
             ..whole()
         };
         assert_eq!(found(10, vec![whole(), cutout], Some((20, 10))), Some(0));
+        let redacted = Layer {
+            content: Content::Video {
+                source: CLIP,
+                frame: 0,
+                redaction: Some(Digest([2; 32])),
+            },
+            ..whole()
+        };
+        assert_eq!(found(10, vec![redacted], Some((20, 10))), None);
         let faint = vec![whole(), clip(0.0, 0.5)];
         assert_eq!(found(10, faint, Some((20, 10))), Some(0));
     }

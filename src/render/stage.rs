@@ -1,6 +1,7 @@
 //! Gathers what layers show: text drawn, still pictures decoded, video frames asked for. Decides no
 //! placement and draws no canvas.
 
+mod redacted;
 mod shapes;
 mod solid;
 mod still_cache;
@@ -25,6 +26,7 @@ use framelane_media::Frame;
 use framelane_model::composition::{ElementKind, TextStyle};
 use framelane_model::scene::{Content, Homography, Layer, Rect, Scene, TextOverrides};
 use framelane_model::timeline::{TextBlock, TextMeasure as _, Timeline};
+use redacted::{Raster, RedactedStills};
 use still_cache::Form;
 use stills::Stills;
 
@@ -47,6 +49,7 @@ pub struct Stage {
     /// The probed sizes of the sources that can be reduced.
     sizes: BTreeMap<Digest, (u32, u32)>,
     stills: Stills,
+    redacted_stills: RedactedStills,
     /// Sources whose stills are damaged.
     damaged: BTreeSet<Digest>,
     /// Drawn texts of this frame and the one before, by their pictures' IDs.
@@ -104,6 +107,7 @@ impl Stage {
             vectors: vectors.map(|source| source.digest).collect(),
             sizes: sizes.collect(),
             stills: Stills::new(max_pixels).with_han_forms(timeline.composition.han_forms()),
+            redacted_stills: RedactedStills::default(),
             damaged: BTreeSet::new(),
             texts: BTreeMap::new(),
             shapes: shapes::Shapes::default(),
@@ -134,6 +138,7 @@ impl Stage {
         self.texts.retain(|_, kept| kept.frame == before);
         self.shapes.start_frame();
         self.stills.start_frame();
+        self.redacted_stills.start_frame();
         if self.blocks.len() > MAX_BLOCKS + self.texts.len() {
             self.blocks.clear();
         }
@@ -148,8 +153,28 @@ impl Stage {
         &mut self,
         scene: &Scene,
         layer: &Layer,
-        mut video: impl FnMut(u64) -> Result<Frame, E>,
+        video: impl FnMut(u64) -> Result<Frame, E>,
     ) -> Result<Picture, E> {
+        self.derived_picture(scene, layer, video, |index, frames| frames(index))
+    }
+
+    /// The same, with each video frame replaced by what `derive` computes for its index. That reads the frames of `video`
+    /// with the layer's redactions applied.
+    ///
+    /// # Errors
+    /// As [`Stage::picture`], and those of `derive`.
+    pub fn derived_picture<E: From<RenderError>>(
+        &mut self,
+        scene: &Scene,
+        layer: &Layer,
+        mut video: impl FnMut(u64) -> Result<Frame, E>,
+        mut derive: impl FnMut(u64, &mut dyn FnMut(u64) -> Result<Frame, E>) -> Result<Frame, E>,
+    ) -> Result<Picture, E> {
+        redacted::check(layer)?;
+        let mut frames = |index: u64| -> Result<Frame, E> {
+            Ok(redacted::video_frame(layer, index, video(index)?)?)
+        };
+        let mut video = |index: u64| derive(index, &mut frames);
         // Decoders only go forward: the oldest picture comes first.
         let mut earlier = Vec::with_capacity(layer.earlier.len());
         for content in layer.earlier.iter().rev() {
@@ -173,7 +198,7 @@ impl Stage {
     ) -> Result<Picture, E> {
         Ok(match content {
             Content::Video { frame, .. } => Picture::new(id(&content), video(frame)?, layer.area),
-            Content::Still { source } => self.still(scene, layer, source)?,
+            Content::Still { source, .. } => self.still(scene, layer, source)?,
             Content::Scene { .. } => Picture::new(id(&content), video(0)?, layer.area),
             Content::Shape => match solid::card(layer) {
                 Some(card) => card,
@@ -241,20 +266,22 @@ impl Stage {
             Form::VectorWindow { viewport, .. } => viewport,
             _ => None,
         };
-        let id = id(&(
-            Content::Still { source },
-            frame.width,
-            frame.height,
-            viewport,
-        ));
-        let picture = Picture {
+        let id = id(&(layer.content, frame.width, frame.height, viewport));
+        let mut picture = Picture {
             is_vector,
             ..Picture::new(id, frame, layer.area)
         };
-        Ok(match &window {
-            Some(window) => picture.with_window(window),
-            None => picture,
-        })
+        if let Some(window) = &window {
+            picture = picture.with_window(window);
+        }
+        let raster = Raster {
+            source,
+            file: &file,
+            frame: &picture.frame,
+            window: window.as_ref(),
+        };
+        picture.frame = self.still_frame(layer, picture.id, &raster)?;
+        Ok(picture)
     }
 
     fn text(&mut self, scene: &Scene, layer: &Layer, text: Digest) -> Result<Picture, RenderError> {

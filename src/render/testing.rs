@@ -19,7 +19,7 @@ pub(crate) fn layer(size: (f64, f64), transform: Homography) -> Layer {
     let source = Digest([0; 32]);
     Layer {
         transform,
-        ..Layer::plain(Content::Still { source }, size)
+        ..Layer::plain(Content::still(source), size)
     }
 }
 

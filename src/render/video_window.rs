@@ -21,11 +21,12 @@ const SMALL_LAYER: f64 = 5.0;
 /// The visible part of a layer's video. If the layer is upright and not small, the window's pixels are those of the first
 /// target, an effect's raster or the canvas, and the compositor only copies them.
 ///
-/// `None`: the layer is no video, is tilted or invisible, reads earlier frames, or has its background removed.
+/// `None`: the layer is no video, is tilted or invisible, reads earlier frames, is redacted, or has its background removed.
 #[must_use]
 pub fn video_window(scene: &Scene, layer: &Layer, source_size: (u32, u32)) -> Option<Window> {
     if !matches!(layer.content, Content::Video { .. })
         || !layer.earlier.is_empty()
+        || layer.content.is_redacted()
         || layer.removes_background
     {
         return None;

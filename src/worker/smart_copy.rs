@@ -368,6 +368,10 @@ fn explain(
         format!("{path} {found}{condition}")
     } else if let Some(reason) = reasons.get(&source) {
         format!("{path} does not qualify, because {reason}")
+    } else if changes.is_empty() && !element.redactions().is_empty() {
+        format!(
+            "{path} shows no whole GOP unchanged, and frames with a region of `redact` are never copied"
+        )
     } else if changes.is_empty() && !video.frames.is_constant(2 * video.frames.tolerance()) {
         format!(
             "{path} has a variable frame rate, nominally {source_rate}, and shows no whole GOP unchanged"

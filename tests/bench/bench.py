@@ -25,6 +25,7 @@ import personal
 import phones
 import points
 import proofs
+import redact
 import repeats
 import report
 import reuse
@@ -115,6 +116,7 @@ def main() -> None:
     single["elements"] = elements.measure
     single["denoise"] = denoise.measure
     single["morph"] = morph.measure
+    single["redact"] = redact.measure
     groups = {**single, "proofs": proofs.measure, **points.GROUPS, **reuse.GROUPS, **scale.GROUPS, **speech.GROUPS}
     groups |= {**text_motions.GROUPS, **outliers.GROUPS, **personal.GROUPS, "people": people.measure}
     if only and set(only) <= set(groups):

@@ -17,6 +17,7 @@ mod outlines;
 mod overflow;
 mod path_following;
 mod polylines;
+mod redact;
 mod redaction;
 mod shapes;
 mod spans;

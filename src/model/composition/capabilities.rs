@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use shaders::catalogue::{Blend, EFFECTS, Effect, Exit, MOTIONS, Motion, PRESETS, Transition};
 
-use super::contract::{ElementType, Fit, Quality, WordStyle};
+use super::contract::{ElementType, Fit, Quality, RedactStyle, WordStyle};
 use super::fields::names::Named;
 use crate::output::{Container, VideoCodec};
 
@@ -32,6 +32,8 @@ pub struct Capabilities {
     pub animation_presets: FeatureList,
     /// Looks of spoken words.
     pub word_animations: FeatureList,
+    /// Styles of `redact`.
+    pub redact_styles: FeatureList,
     /// Looks of pictures.
     pub effects: FeatureList,
     /// Effects that flash faster than WCAG 2.3.1 allows.
@@ -87,6 +89,7 @@ pub fn capabilities() -> Capabilities {
             unsupported: Vec::new(),
         },
         word_animations: FeatureList::of::<WordStyle>(),
+        redact_styles: FeatureList::of::<RedactStyle>(),
         effects: FeatureList::of::<&'static Effect>(),
         photosensitive_effects: EFFECTS
             .iter()
@@ -111,6 +114,10 @@ mod tests {
         assert!(capabilities.output_formats.unsupported.is_empty());
         assert_eq!(capabilities.blend_modes.supported.len(), 12);
         assert_eq!(capabilities.fits.supported, ["cover", "contain", "fill"]);
+        assert_eq!(
+            capabilities.redact_styles.supported,
+            ["pixelate", "blur", "fill"]
+        );
         assert!(capabilities.motions.supported.contains(&"ken_burns_in"));
         let lists = [
             capabilities.effects,

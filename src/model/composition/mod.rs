@@ -59,6 +59,7 @@ pub use contract::{
     Video, Visual, Waveform, WaveformStyle, WebhookRequest, Word, WordAnimation, WordStyle,
 };
 pub use contract::{CanvasOrigin, OffsetRotate, Vertex};
+pub use contract::{RedactStyle, Redaction, RedactionKeyframes};
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
 pub use failures::Allowed;
 pub use fields::names::{Chosen, Named};

@@ -23,8 +23,8 @@ use super::fields::object::{Change, Field, Object as _, Presence, Table};
 use super::flex::FlexItem;
 use super::{
     Counter, CustomAnimation, CustomAnimations, CustomKeyframe, Duck, Emphasis, Focus, Gradient,
-    GradientStop, Group, KeyTime, RelativeEnd, RelativeTime, Share, SilenceRemoval, SourceRange,
-    StackLayout, StyledWord, TimeWindow, Trim, TrimKeyframe, Utterance,
+    GradientStop, Group, KeyTime, Redaction, RelativeEnd, RelativeTime, Share, SilenceRemoval,
+    SourceRange, StackLayout, StyledWord, TimeWindow, Trim, TrimKeyframe, Utterance,
 };
 
 /// Enums with more values are listed in the catalogue instead of the field table.
@@ -43,7 +43,7 @@ const COMMON: [(&Table, &str); 5] = [
 const BASES: [(&str, &str); 2] = [("box", "scene"), ("media", "video")];
 
 /// Every object except the elements, with a link to the section that documents it.
-const OBJECTS: [(&Table, &str); 39] = [
+const OBJECTS: [(&Table, &str); 40] = [
     (MotionBlur::TABLE, "animation.md#motion-blur"),
     (Target::TABLE, "animation.md#aiming-at-an-element"),
     (EffectKeyframes::TABLE, "animation.md#effects-and-counters"),
@@ -53,6 +53,7 @@ const OBJECTS: [(&Table, &str); 39] = [
     (FlexItem::TABLE, "box.md#children"),
     (SourceRange::TABLE, "video.md#cuts"),
     (SilenceRemoval::TABLE, "video.md#cuts"),
+    (Redaction::TABLE, "video.md#redaction"),
     (Focus::TABLE, "image.md#focus"),
     (Trim::TABLE, "shape.md#trim"),
     (TrimKeyframe::TABLE, "shape.md#trim"),

@@ -123,7 +123,7 @@ impl ContentHasher {
                     // The scene holds all of it.
                     Content::Shape | Content::Scene { .. } => continue,
                     Content::Text { text } => (text, *self.texts.get(&text)?),
-                    Content::Video { source, .. } | Content::Still { source } => {
+                    Content::Video { source, .. } | Content::Still { source, .. } => {
                         let (index, _) = element.map_or(timeline.background_source(), |index| {
                             timeline.source_of(index)
                         })?;
@@ -300,6 +300,27 @@ mod tests {
         ] {
             let mut after = before.clone();
             after["elements"][element][field] = value;
+            assert_eq!(changed(&before, &after), expected, "{field}");
+        }
+    }
+
+    #[test]
+    fn a_redaction_changes_the_keys_of_its_frames() {
+        let plain = body("https://example.com/a", "cross_dissolve");
+        let mut before = plain.clone();
+        before["elements"][2]["redact"] =
+            json!([{"x": "0%", "y": "0%", "width": "50%", "height": "50%", "start": 3.5}]);
+        assert_eq!(changed(&plain, &before), [2]);
+        let moves = json!({"x": [{"time": 4, "value": "0%"}, {"time": 5, "value": "9%"}]});
+        for (field, value, expected) in [
+            ("width", json!("51%"), vec![2]),
+            ("style", json!("blur"), vec![2]),
+            ("keyframes", moves, vec![2]),
+            ("start", json!(3.4), vec![1]),
+            ("end", json!(9), vec![]),
+        ] {
+            let mut after = before.clone();
+            after["elements"][2]["redact"][0][field] = value;
             assert_eq!(changed(&before, &after), expected, "{field}");
         }
     }

@@ -68,8 +68,8 @@ impl Plan {
             for (layer, _) in self.timeline.evaluate(frame).all_layers() {
                 for content in layer.reads() {
                     match content {
-                        Content::Video { source, frame } => add(source, Some(frame)),
-                        Content::Still { source } => add(source, None),
+                        Content::Video { source, frame, .. } => add(source, Some(frame)),
+                        Content::Still { source, .. } => add(source, None),
                         Content::Text { .. } | Content::Shape | Content::Scene { .. } => {}
                     }
                 }

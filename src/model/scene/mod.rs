@@ -6,6 +6,7 @@
 
 mod graphics;
 mod outline;
+mod redaction;
 mod text_units;
 mod vector;
 
@@ -15,6 +16,7 @@ use framelane_types::Digest;
 pub use graphics::BaselineGrid;
 pub use graphics::{Graphic, Stroke, TextOverrides, Wave};
 pub use outline::subpaths;
+pub use redaction::{HiddenRegion, Redactions};
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::{Backdrop, Blend, MaskMode, Transition};
 use shaders::clock::Clock;
@@ -146,6 +148,8 @@ pub struct Layer {
     pub part: Rect,
     /// The same at earlier moments, the latest one first.
     pub earlier: Vec<Content>,
+    /// The regions that are hidden in the frames that it [reads](Self::reads).
+    pub redactions: Redactions,
     /// SHA-256 of the table that its colours are looked up in.
     pub table: Option<Digest>,
     /// Where each character of a text is on its way, in reading order. None: all are at rest.
@@ -325,7 +329,9 @@ impl Layer {
             0
         };
         let shown = self.earlier.iter().chain([&self.content]);
-        shown.flat_map(move |content| (0..=history).filter_map(|age| content.before(age)))
+        shown.flat_map(move |content| {
+            (0..=history).filter_map(move |age| self.before(*content, age))
+        })
     }
 
     /// Width and height, in whole pixels, at which the whole picture is seen at rest: at most `most` pixels
@@ -374,6 +380,7 @@ impl Layer {
             size,
             part: Rect::UNIT,
             earlier: Vec::new(),
+            redactions: Redactions::default(),
             table: None,
             units: Vec::new(),
             splits: Vec::new(),
@@ -414,11 +421,15 @@ pub enum Content {
         source: Digest,
         /// Index in presentation order.
         frame: u64,
+        /// SHA-256 of the regions that are hidden in this frame, which the layer's `redactions` have.
+        redaction: Option<Digest>,
     },
     /// A still picture.
     Still {
         /// SHA-256 of the file.
         source: Digest,
+        /// As for a video.
+        redaction: Option<Digest>,
     },
     /// A text.
     Text {
@@ -435,14 +446,20 @@ pub enum Content {
 }
 
 impl Content {
-    /// The frame of the same source that is `age` frames earlier.
-    pub fn before(self, age: u64) -> Option<Self> {
-        match self {
-            Self::Video { source, frame } => Some(Self::Video {
-                source,
-                frame: frame.checked_sub(age)?,
-            }),
-            _ => (age == 0).then_some(self),
+    /// A frame of a video in which nothing is hidden.
+    pub fn video(source: Digest, frame: u64) -> Self {
+        Self::Video {
+            source,
+            frame,
+            redaction: None,
+        }
+    }
+
+    /// A still in which nothing is hidden.
+    pub fn still(source: Digest) -> Self {
+        Self::Still {
+            source,
+            redaction: None,
         }
     }
 }

@@ -243,3 +243,14 @@ fn a_greeting_lists_its_senders_and_encodes_its_link() {
     let link = "https://example.com/?to=José&n=1";
     assert_eq!(fields("greeting", &json!({"link": link}), "qr"), [link]);
 }
+
+#[test]
+fn a_list_of_values_becomes_the_regions_of_redact() {
+    let template = json!({"variables": {"cards": {"type": "list", "fields": {"x": {"type": "number"}}}}, "elements": [
+        {"type": "video", "source_url": "https://example.com/call.mp4", "redact": [
+            {"repeat": {"over": "cards", "as": "card"}, "x": "{{ card.x }}%", "y": "80%", "width": "30%", "height": "12%"}]}]});
+    let expanded = expand(&template, &json!({"cards": [{"x": 5}, {"x": 62.5}]})).unwrap();
+    let regions = expanded["elements"][0]["redact"].as_array().unwrap();
+    let lefts = Vec::from_iter(regions.iter().map(|region| &region["x"]));
+    assert_eq!(lefts, ["5%", "62.5%"]);
+}

@@ -4,8 +4,6 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
-use cluster::model::Digest;
-
 use crate::media::Frame;
 use crate::render::matte::{Estimate, Verdict, View, cut_out};
 use crate::render::{Picture, RenderError, Stage};
@@ -65,7 +63,7 @@ impl Cutouts {
     /// Whether the cutout of `layer` needs earlier frames decoded.
     pub(super) fn needs_history(&self, layer: &Layer) -> bool {
         let view = View::of(layer);
-        history(layer.content).any(|earlier| !self.estimates.contains_key(&(earlier, view)))
+        history(layer, layer.content).any(|earlier| !self.estimates.contains_key(&(earlier, view)))
     }
 
     /// [`Stage::picture`] for a layer with `remove_background`.
@@ -78,45 +76,43 @@ impl Cutouts {
         infer: &mut impl Infer<E>,
     ) -> Result<Picture, E> {
         let view = View::of(layer);
-        let mut picture = stage.picture(scene, layer, |frame| match layer.content {
-            Content::Video { source, .. } => self.of_video(source, frame, view, decode, infer),
-            _ => decode(frame),
-        })?;
+        let mut picture =
+            stage.derived_picture(scene, layer, decode, |index, frames| match layer.content {
+                Content::Video { source, .. } => {
+                    let content = layer.redactions.identify(Content::video(source, index));
+                    self.of_video(layer, content, frames, infer)
+                }
+                _ => frames(index),
+            })?;
         self.finish((layer.content, view), &mut picture, infer)?;
         Ok(picture)
     }
 
-    /// The cutout of a video frame. `decode` is asked for frames in ascending order.
+    /// The cutout of a frame of a layer's video. `decode` is asked for frames in ascending order.
     fn of_video<E: From<RenderError>>(
         &mut self,
-        source: Digest,
-        index: u64,
-        view: View,
-        decode: &mut impl FnMut(u64) -> Result<Frame, E>,
+        layer: &Layer,
+        content: Content,
+        decode: &mut dyn FnMut(u64) -> Result<Frame, E>,
         infer: &mut impl Infer<E>,
     ) -> Result<Frame, E> {
-        let content = Content::Video {
-            source,
-            frame: index,
-        };
+        let mut frame_of = |content: Content| decode(content.source_frame().unwrap_or(0));
+        let view = View::of(layer);
         let key = (content, view);
         if let Some(cutout) = self.videos.get(&key) {
             return Ok(cutout.clone());
         }
-        for frame in index.saturating_sub(Layer::MATTE_HISTORY)..index {
-            if let Entry::Vacant(missing) = self
-                .estimates
-                .entry((Content::Video { source, frame }, view))
-            {
-                missing.insert(Estimate::new(&decode(frame)?, view, &mut *infer)?);
+        for earlier in history(layer, content) {
+            if let Entry::Vacant(missing) = self.estimates.entry((earlier, view)) {
+                missing.insert(Estimate::new(&frame_of(earlier)?, view, &mut *infer)?);
             }
         }
-        let frame = decode(index)?;
+        let frame = frame_of(content)?;
         let estimate = match self.estimates.remove(&key) {
             Some(estimate) => estimate,
             None => Estimate::new(&frame, view, infer)?,
         };
-        let previous: Vec<_> = history(content)
+        let previous: Vec<_> = history(layer, content)
             .map(|earlier| &self.estimates[&(earlier, view)])
             .collect();
         let cutout = cut_out(&frame, &estimate, &previous)?;
@@ -151,11 +147,11 @@ impl Cutouts {
     }
 }
 
-/// The predecessors of a video frame, the oldest first.
-fn history(content: Content) -> impl Iterator<Item = Content> {
+/// The predecessors of a frame of a layer's video, the oldest first.
+fn history(layer: &Layer, content: Content) -> impl Iterator<Item = Content> {
     (1..=Layer::MATTE_HISTORY)
         .rev()
-        .filter_map(move |age| content.before(age))
+        .filter_map(move |age| layer.before(content, age))
 }
 
 /// How the frames of a segment went for each element with `remove_background`.

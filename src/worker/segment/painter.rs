@@ -405,7 +405,7 @@ impl<'a> Painter<'a> {
             0
         };
         let needs_history = layer.removes_background && self.cutouts.needs_history(layer);
-        let reader = match self.decoded.get(&layer.content) {
+        let reader = match self.decoded.get(&layer.content.unredacted()) {
             Some(other) if frames.is_empty() && !needs_history => *other,
             _ => element,
         };
@@ -459,13 +459,13 @@ impl<'a> Painter<'a> {
         });
         let is_damaged = match layer.content {
             Content::Video { .. } => self.decoders.is_damaged(reader),
-            Content::Still { source } => self.stage.is_damaged(source),
+            Content::Still { source, .. } => self.stage.is_damaged(source),
             Content::Text { .. } | Content::Shape | Content::Scene { .. } => false,
         };
         self.damaged
             .extend(is_damaged.then_some(element.unwrap_or(BACKGROUND)));
         if matches!(layer.content, Content::Video { .. }) {
-            self.decoded.insert(layer.content, reader);
+            self.decoded.insert(layer.content.unredacted(), reader);
         }
         picture.map_err(|error| match error {
             Unseen::Media(error) => failure::of_media(&error, Some(&path())),

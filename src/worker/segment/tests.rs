@@ -3,6 +3,8 @@
 mod decoding;
 #[cfg(feature = "gst")]
 mod hdr;
+#[cfg(feature = "gst")]
+mod redact;
 
 use std::sync::Arc;
 

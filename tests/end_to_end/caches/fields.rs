@@ -31,6 +31,8 @@ const STRINGS: [&str; 12] = [
     "M9 9H80V50Z",
     "linear-gradient(red, blue)",
 ];
+/// The pattern of the coordinates of a redaction, which needs all four although its schema requires none.
+const SOURCE_PERCENTAGE: &str = r"^-?[0-9]+(\.[0-9]+)?%$";
 const ATTEMPTS: usize = 1000;
 
 /// A field that an object of the composition has or could have.
@@ -157,6 +159,9 @@ impl Editor {
                 json!(self.urls.choose(rng).filter(|url| suits(url, name))?)
             }
             "string" if name.ends_with("color") => json!(format!("#{:08x}", rng.random::<u32>())),
+            "string" if schema["pattern"] == SOURCE_PERCENTAGE => {
+                json!(format!("{}%", rng.random_range(5..60)))
+            }
             "string" => json!(STRINGS.choose(rng)),
             "array" => (0..schema["minItems"].as_u64().unwrap_or(1).max(1))
                 .map(|_| self.value(&schema["items"], name, rng))
@@ -167,8 +172,13 @@ impl Editor {
             _ => {
                 let required = list(&schema["required"]).iter().filter_map(Value::as_str);
                 let names = schema["properties"].as_object().into_iter().flatten();
+                let coordinates = names
+                    .clone()
+                    .filter(|(_, schema)| schema["anyOf"][0]["pattern"] == SOURCE_PERCENTAGE)
+                    .map(|(name, _)| name.as_str());
                 let optional = names.map(|(name, _)| name.as_str()).choose(rng);
                 required
+                    .chain(coordinates)
                     .chain(optional)
                     .map(|name| Some((name, self.value(&schema["properties"][name], name, rng)?)))
                     .collect::<Option<_>>()?

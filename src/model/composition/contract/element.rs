@@ -7,6 +7,7 @@ use super::cuts::{RANGES, SilenceRemoval, SourceRange};
 use super::fit_speed::FitSpeed;
 use super::names::{AudioChannel, Fit, Letterbox};
 use super::picture::PictureLook;
+use super::redact::{REDACTIONS, Redaction};
 use super::scene::SceneElement;
 use super::shape::Shape;
 use super::stated::Stated;
@@ -42,6 +43,8 @@ object! {
         /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
         /// with `loop`. A full-frame clip holds by itself where black would follow it, unless this is stated as `false`.
         hold: bool, or "false" = Bool;
+        /// Up to 100 regions of the source that are pixelated, blurred or filled before anything else is done to it.
+        redact: Vec<Redaction>, or "[]" = REDACTIONS;
     } derived {
         /// Whether its type is `media`.
         may_be_image: bool;
@@ -65,6 +68,8 @@ object! {
         fit: Fit, or "\"contain\"" = Choice::<Fit>::NEW;
         /// With `fit: "contain"`, `blur` fills the rest of the box with a blurred copy.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
+        /// Up to 100 regions of the source that are pixelated, blurred or filled before anything else is done to it.
+        redact: Vec<Redaction>, or "[]" = REDACTIONS;
     } derived {
         /// The `hold` of the media element that it comes from: an animation stays on its last frame.
         plays_once: bool;

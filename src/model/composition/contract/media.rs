@@ -42,6 +42,7 @@ impl Element {
                 source_url: video.source_url,
                 fit: video.fit,
                 letterbox: video.letterbox,
+                redact: video.redact,
                 plays_once: video.hold,
                 common: video.common,
                 visual: video.visual,

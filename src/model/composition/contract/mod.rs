@@ -18,6 +18,7 @@ mod media;
 pub(crate) mod motion_blur;
 mod names;
 mod picture;
+mod redact;
 mod relative;
 mod requests;
 mod scene;
@@ -56,6 +57,7 @@ pub use names::{
     Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign, WordStyle,
 };
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
+pub use redact::{RedactStyle, Redaction, RedactionKeyframes};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub use requests::RemoveBackgroundRequest;
 pub use requests::{ImportRequest, ProbeRequest, TranscribeRequest, UploadRequest, WebhookRequest};

@@ -15,10 +15,13 @@ use super::nesting::View;
 use super::offset_path;
 use super::poses;
 use super::presets;
+use super::redact;
 use super::text_units;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
-use crate::scene::{Camera, Content, Decoration, Layer, Rect, TextOverrides, TextSplit};
+use crate::scene::{
+    Camera, Content, Decoration, Layer, Rect, Redactions, TextOverrides, TextSplit,
+};
 use crate::timeline::captioning::cues::Written;
 use crate::timeline::resolving::groups::Inherited;
 use crate::timeline::{Source, Timeline};
@@ -206,6 +209,7 @@ impl Timeline {
         let table = table.and_then(|table| self.sources.get(table));
         let layer = view.of_layer(Layer {
             earlier: self.earlier(element, content, sampled),
+            redactions: Redactions::default(),
             table: table.map(|table| table.digest),
             units,
             splits,
@@ -246,6 +250,10 @@ impl Timeline {
             is_resizing: (is_vector || element.removes_background())
                 && (self.is_resizing(element, at) || moved.is_some_and(|moved| moved.is_resized)),
         });
+        let layer = match self.source_of(element.index) {
+            Some((_, source)) => redact::apply(layer, element.redactions(), source),
+            None => layer,
+        };
         Some(filter_blur::apply(layer, blur))
     }
 
@@ -322,19 +330,19 @@ impl Timeline {
         if at < end.min(after) { at } else { last }.max(start)
     }
 
+    /// What an element shows at `at`, without its `redact`, which applies to the whole layer.
     pub(crate) fn content(&self, element: &Element, at: MediaTime) -> Option<Content> {
         let source = || self.sources.get(self.source_of(element.index)?.0);
         Some(match &element.kind {
-            ElementKind::Video(video) => Content::Video {
-                source: source()?.digest,
-                frame: self.source_frame(element, video, at)?,
-            },
+            ElementKind::Video(video) => {
+                Content::video(source()?.digest, self.source_frame(element, video, at)?)
+            }
             ElementKind::Image(image) if image.plays_once && source()?.info.moves() => {
                 let frames = &source()?.info.video.as_ref()?.frames;
-                Content::Video {
-                    source: source()?.digest,
-                    frame: frames.nearest(at - element.common().time)?,
-                }
+                Content::video(
+                    source()?.digest,
+                    frames.nearest(at - element.common().time)?,
+                )
             }
             ElementKind::Image(_) => picture(source()?, at - element.common().time)?,
             ElementKind::Text(_) => {
@@ -419,22 +427,17 @@ fn focus_in_box(look: &PictureLook, area: Rect, size: (f64, f64)) -> Option<(f64
 pub(crate) fn picture(source: &Source, gone: MediaTime) -> Option<Content> {
     let digest = source.digest;
     if !source.info.is_played() {
-        return Some(Content::Still { source: digest });
+        return Some(Content::still(digest));
     }
     if !source.info.moves() {
-        return Some(Content::Video {
-            source: digest,
-            frame: 0,
-        });
+        return Some(Content::video(digest, 0));
     }
     let frames = &source.info.video.as_ref()?.frames;
     let length = MediaTime::from_nanos(frames.end());
     let rounds = (gone.ratio() / length.ratio()).floor();
     let moment = MediaTime::from(gone.ratio() - rounds * length.ratio());
-    Some(Content::Video {
-        source: digest,
-        frame: frames.at(moment, (MediaTime::ZERO, length))?,
-    })
+    let frame = frames.at(moment, (MediaTime::ZERO, length))?;
+    Some(Content::video(digest, frame))
 }
 
 /// The part of a picture that its crops leave, from 0 to 1 on both axes.

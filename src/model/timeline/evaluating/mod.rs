@@ -20,6 +20,7 @@ pub(super) mod offset_path;
 pub(super) mod poses;
 pub(super) mod presets;
 pub(super) mod ramp;
+pub(super) mod redact;
 pub(super) mod scene_backdrop;
 pub(super) mod scenes;
 pub(super) mod seams;
