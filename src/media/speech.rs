@@ -1,10 +1,12 @@
 //! Audio for speech recognition, and voice activity detection by Silero.
 
 mod detector;
+mod voice;
 
+use std::fmt::Display;
 use std::path::Path;
 
-use framelane_model::speech::{MAX_REGION, SAMPLE_RATE, Span};
+use framelane_model::speech::{MAX_REGION, Remainder, SAMPLE_RATE, Span, Verdict};
 use silero_vad_crs::{TimestampConfig, get_timestamps_from_probs_with_config};
 
 use self::detector::Detector;
@@ -82,6 +84,24 @@ pub fn speech_end(
     Ok(regions.last().map(|(_, end)| span.0 + end))
 }
 
+/// Whether the audio after a cut is a voice.
+///
+/// # Errors
+/// When it cannot be decoded.
+pub fn verdict(
+    engine: &dyn MediaEngine,
+    file: &Path,
+    remainder: Remainder,
+) -> Result<Verdict, MediaError> {
+    let mut samples = Vec::new();
+    read(engine, file, remainder.track, remainder.span, |block| {
+        samples.extend_from_slice(block);
+        Ok(())
+    })?;
+    let context = usize::try_from(remainder.cut - remainder.span.0).unwrap_or(0);
+    voice::verdict(&samples, context * SAMPLES_PER_MILLI).map_err(failed)
+}
+
 /// The millisecond from which `span` stays 35 dB below its highest level, unless all of it is silent.
 ///
 /// # Errors
@@ -112,6 +132,10 @@ pub fn audible_end(
     )
 }
 
+fn failed(error: impl Display) -> MediaError {
+    MediaError::Engine(format!("voice activity detection failed: {error}"))
+}
+
 /// Their times count from the start of `span`.
 fn regions_in(
     engine: &dyn MediaEngine,
@@ -120,7 +144,6 @@ fn regions_in(
     span: Span,
     progress: impl Fn(),
 ) -> Result<Vec<Span>, MediaError> {
-    let failed = |error| MediaError::Engine(format!("voice activity detection failed: {error}"));
     let mut detector = Detector::new().map_err(failed)?;
     let mut samples = 0;
     read(engine, file, track, span, |block| {

@@ -8,9 +8,9 @@ use cluster::model::Failure;
 use framelane_model::timeline::{Decision, Tail};
 
 use super::child::Run;
-use super::failure;
 use super::prepare::Probed;
 use super::tools::Tools;
+use super::{failure, listening};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, LateNumbers, LateRequest, Limits, ViolationCode, Warning};
 use crate::media::speech;
@@ -28,7 +28,22 @@ pub(crate) fn limits(duration: MediaTime, pixels: u64, render_pixels: u64) -> Li
     }
 }
 
+/// Decides the late values, after listening to the recordings that may lengthen the output.
 pub(crate) fn decide(
+    tools: &Tools,
+    late: &LateRequest,
+    probed: &mut Probed,
+    run: &Run,
+) -> Result<Decision, Failure> {
+    let decision = decide_once(tools, late, probed, run)?;
+    if decision.unheard.is_empty() {
+        return Ok(decision);
+    }
+    listening::listen(tools, probed, decision.unheard, run)?;
+    decide_once(tools, late, probed, run)
+}
+
+fn decide_once(
     tools: &Tools,
     late: &LateRequest,
     probed: &Probed,

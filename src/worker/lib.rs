@@ -31,6 +31,7 @@ mod gpu_check;
 pub mod host;
 mod ingest;
 mod late;
+mod listening;
 mod loudness;
 mod memory;
 mod node_codecs;

@@ -12,7 +12,7 @@ use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
-use super::{faces, failure, late, speech};
+use super::{faces, failure, late, listening, speech};
 use crate::composition::time::MediaTime;
 use crate::composition::{
     Composition, LateRequest, Limits, SourceKind, SourceUse, TextStyle, Warning, WarningCode,
@@ -26,7 +26,7 @@ use crate::render::occlusion::is_opaque_source;
 use crate::render::text::TextEngine;
 use crate::timeline::{
     LayoutCache, MixPlan, Resolver, Source, TextBlock, TextMeasure, Timeline, speech_tracks,
-    subtitles,
+    subtitles, unheard,
 };
 use framelane_model::speech::{Speech, Timing};
 
@@ -38,8 +38,10 @@ pub(super) struct Probed {
     pub(super) speech: Vec<Speech>,
     /// Those of late values.
     pub(super) warnings: Vec<Warning>,
-    media: Vec<FetchedSource>,
+    pub(super) media: Vec<FetchedSource>,
     pub(super) files: Vec<PathBuf>,
+    /// The directory of the run's outputs.
+    pub(super) out: PathBuf,
     fonts: Vec<FetchedSource>,
     text: Arc<TextEngine>,
     layouts: LayoutCache,
@@ -171,6 +173,7 @@ pub(super) fn probe_all(
         warnings: Vec::new(),
         media,
         files,
+        out: out.to_owned(),
         fonts,
         text,
         layouts,
@@ -202,11 +205,13 @@ fn opaque_sources(
 /// Resolves a probed composition. `limits`: of its length, and of frames times pixels.
 pub(super) fn resolve(
     tools: &Tools,
-    probed: Probed,
+    mut probed: Probed,
     placeholders: &[Placeholder],
     limits: (MediaTime, u64),
     run: &Run,
 ) -> Result<Known, Failure> {
+    let remainders = unheard(&probed.composition, &probed.infos, &probed.speech);
+    listening::listen(tools, &mut probed, remainders, run)?;
     let Probed {
         composition,
         infos,
@@ -217,6 +222,7 @@ pub(super) fn resolve(
         fonts,
         text,
         layouts,
+        ..
     } = probed;
     let measure = Counted {
         engine: &text,
@@ -287,7 +293,7 @@ pub(super) fn prepare(
         run,
     )?;
     if let Some(late) = late {
-        let decision = late::decide(tools, late, &probed, run)?;
+        let decision = late::decide(tools, late, &mut probed, run)?;
         if !decision.missing.is_empty() {
             let chunks = decision.missing.into_iter().collect();
             return run.made(&speech::needed(

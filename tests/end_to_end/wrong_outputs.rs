@@ -92,6 +92,9 @@ async fn a_wrong_output_fails_unless_it_is_allowed() -> Result<()> {
     let photo = json!({"type": "image", "source_url": origin.url("half-noise.jpg"), "duration": 1});
     let late_cut = json!({"type": "video", "source_url": origin.url("a.mp4"), "remove": [{"start": 500, "end": 900}]});
     let fitted = json!({"type": "audio", "source_url": origin.url("voice.wav"), "duration": 1, "fit_speed": {"max": 1.5}});
+    let late_card = json!([
+        {"type": "text", "text": "Hi", "font_size": 20, "duration": 4},
+        {"type": "shape", "shape": "rectangle", "fill": "white", "time": 0.9, "duration": 3.1}]);
     for (code, elements) in [
         (
             "source_incomplete",
@@ -111,6 +114,7 @@ async fn a_wrong_output_fails_unless_it_is_allowed() -> Result<()> {
         ("speech_cut_off", json!([fitted])),
         ("qr_unreadable", json!([qr])),
         ("text_too_long", text("text", "W".repeat(300).into())),
+        ("text_unreadable", late_card),
         ("glyph_unavailable", text("text", "a\u{10480}".into())),
         ("font_not_installed", text("font_family", "Absent".into())),
         (
@@ -175,7 +179,10 @@ async fn the_last_picture_holds_where_black_would_show() -> Result<()> {
     let api = server.api()?;
     let (clip, sound) = (origin.url("a.mp4"), origin.url("voice.wav"));
     let photo = json!({"type": "image", "source_url": origin.url("white.png"), "duration": 2});
-    let voice = json!({"type": "audio", "id": "voice", "source_url": sound});
+    let prompt = "-t 5 -i /usr/share/asterisk/sounds/en_US_f_Allison/demo-congrats.wav";
+    make(bench, "prompt.wav", prompt).await?;
+    let [voice, beeps] = [origin.url("prompt.wav"), sound.clone()]
+        .map(|url| json!({"type": "audio", "id": "voice", "source_url": url}));
     let music = json!({"type": "audio", "source_url": sound, "duck": {"under": ["voice"]}});
     let trimmed = json!({"type": "audio", "source_url": sound, "out_point": 3});
     let video =
@@ -183,7 +190,7 @@ async fn the_last_picture_holds_where_black_would_show() -> Result<()> {
     let scene = json!({"type": "scene", "duration": 3, "elements": video("time", 0)});
     for (elements, frames) in [
         (json!([photo, voice, music]), 50),
-        (json!([photo, voice]), 20),
+        (json!([photo, beeps, music]), 20),
         (json!([video("duration", 3)[0], trimmed]), 30),
         (video("out_point", 4), 20),
         (json!([scene]), 30),

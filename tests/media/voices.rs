@@ -1,8 +1,11 @@
 //! Voice activity detection and ducking on the human recordings that `.ci/setup test` installs.
 
+use std::path::Path;
+
 use framelane::media::{MediaEngine as _, MixClip, MixPlan, speech};
 use framelane::output::SoundCodec;
 use framelane::timeline::MixDuck;
+use framelane_model::speech::{Remainder, Verdict};
 
 use super::engine;
 use super::sound::whole;
@@ -88,6 +91,49 @@ fn speech_in_opposite_phase_is_found_as_in_phase() {
     });
     assert!(!equal.is_empty());
     assert_eq!(equal, opposite);
+}
+
+/// The verdict about the 15 s after `cut`, in milliseconds.
+fn verdict(file: &Path, cut: i64) -> Verdict {
+    let remainder = Remainder {
+        track: 0,
+        cut,
+        span: (cut, cut + 15_000),
+    };
+    speech::verdict(&engine(), file, remainder).unwrap()
+}
+
+#[test]
+fn recorded_voices_are_told_from_music() {
+    for voice in [
+        format!("{PROMPTS}/demo-congrats.wav"),
+        format!("{PROMPTS}/../es_MX_f_Allison/demo-congrats.wav"),
+        format!("{READERS}/librivox/sense_and_sensibility_01_austen_64kb-0870.wav"),
+    ] {
+        for cut in [500, 2000] {
+            let found = verdict(Path::new(&voice), cut);
+            assert_eq!(found, Verdict::SpeechWithPauses, "{voice} from {cut}");
+        }
+    }
+    for music in MUSIC {
+        let file = format!("/usr/share/asterisk/moh/{music}.wav");
+        for cut in [2000, 45_000] {
+            let found = verdict(Path::new(&file), cut);
+            assert_eq!(found, Verdict::NoSpeech, "{music} from {cut}");
+        }
+    }
+}
+
+#[test]
+fn a_voice_over_music_has_no_silent_pauses() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("mix.wav");
+    let arguments = format!(
+        "-i {PROMPTS}/demo-congrats.wav -ss 20 -i /usr/share/asterisk/moh/reno_project-system.wav -t 17 \
+         -filter_complex [1]volume=-4dB[bed];[0][bed]amix=normalize=0"
+    );
+    ffmpeg(&Vec::from_iter(arguments.split(' ')), &[], &file);
+    assert_eq!(verdict(&file, 2000), Verdict::Speech);
 }
 
 #[test]

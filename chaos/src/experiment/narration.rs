@@ -185,7 +185,7 @@ async fn upload_and_render(bench: &Bench, client: &Client, slowest: &mut Duratio
             Sent::Arrived(upload) => upload,
             Sent::Refused(response) => bail!("the upload was rejected: {}", response.body),
         };
-        let element = json!({"type": "audio", "source_url": upload["source_url"]});
+        let element = json!({"type": "audio", "source_url": upload["source_url"], "duration": 1});
         let composition = json!({"width": 160, "height": 90, "duration": 1, "elements": [element]});
         client
             .rendered(&composition, TIMEOUT)

@@ -21,6 +21,16 @@ const SURE_WINDOWS: usize = 3;
 const SPEECH: f32 = 0.5;
 const MISSED_WINDOWS: usize = 3;
 
+/// Silero misses quiet speech.
+pub(super) fn amplified(samples: &[f32]) -> Vec<f32> {
+    let peak = samples
+        .iter()
+        .map(|sample| sample.abs())
+        .fold(0.0, f32::max);
+    let gain = (PEAK / peak).clamp(1.0, MAX_GAIN);
+    samples.iter().map(|sample| sample * gain).collect()
+}
+
 pub(super) struct Detector {
     continuous: SileroVad,
     restarted: SileroVad,
@@ -51,9 +61,7 @@ impl Detector {
 
     fn analyse(&mut self, windows: usize) -> Result<(), SileroVadError> {
         let heard = &self.samples[..(CONTEXT + windows) * WINDOW];
-        let peak = heard.iter().map(|sample| sample.abs()).fold(0.0, f32::max);
-        let gain = (PEAK / peak).clamp(1.0, MAX_GAIN);
-        let amplified: Vec<f32> = heard.iter().map(|sample| sample * gain).collect();
+        let amplified = amplified(heard);
         let (context, block) = amplified.split_at(CONTEXT * WINDOW);
         let recent = self.probabilities.last_chunk::<CONTEXT>();
         if recent.is_some_and(|recent| recent.iter().all(|(_, restarted)| *restarted < PAUSE)) {

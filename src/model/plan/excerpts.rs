@@ -6,6 +6,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, SourceNeed};
 use crate::faces::Section;
 use crate::output::Holds;
+use crate::speech::Remainder;
 use crate::timeline::auto_hold;
 
 /// Seconds around each part: for rounding, held frames, time-stretch windows and audio pre-roll.
@@ -101,7 +102,7 @@ fn spans(
     let mut users = Vec::from_iter(elements().filter(|element| is_user(element)));
     if let Some((from, to)) = only.filter(|_| composition.window.is_some())
         && !elements().any(Element::has_hold)
-        && composition.voice_overs().is_empty()
+        && composition.possible_voices().is_empty()
     {
         let seconds = (from.as_f64() - handle, to.as_f64() + handle);
         // What overlaps a clip that is held in the window may stay with it.
@@ -115,12 +116,19 @@ fn spans(
             users.retain(is_near);
         }
     }
+    let listened = composition.listened_urls();
     for element in users {
         // A transition may play the element beyond its ends.
         let margin = (MARGIN + handle) * top_speed(element)?.max(1.0);
         let whole = span(composition, element);
         let at = |time| span_at(composition, element, time, whole);
+        let is_listened = matches!(&element.kind, ElementKind::Audio(audio) if listened.contains(audio.source_url.as_str()));
         let parts = match only.and_then(|(from, to)| Some((at(from)?.0, at(to)?.1))) {
+            // The detector listens after a cut, whose time may depend on any source.
+            _ if is_listened => {
+                let (start, end) = whole?;
+                vec![(start, end + Remainder::MAX_LENGTH as f64 / 1000.0)]
+            }
             Some(part) => vec![part],
             None => kept_parts(element, whole?),
         };

@@ -2,13 +2,14 @@
 //! timeline, so that transitions and the output's duration stay as they are.
 
 use framelane_types::FrameIndex;
+use shaders::catalogue::Blend;
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Composition, Element, ElementKind, SourceNeed};
-use crate::timeline::auto_hold;
-use crate::timeline::may_depend_on;
+use crate::speech::Role;
 pub use crate::timeline::placeholder::Placeholder;
 use crate::timeline::placeholder::{requested_seconds, users};
+use crate::timeline::{Timeline, auto_hold, may_depend_on};
 
 /// The placeholders for a preview at `times`, in order. `length` gives a source's duration in seconds, if that is known
 /// without reading it.
@@ -18,11 +19,12 @@ pub fn placeholders(
     length: impl Fn(&str) -> Option<f64>,
 ) -> Vec<Placeholder> {
     let is_independent = |element| matches!(composition.need_of(element), SourceNeed::Content);
+    let voices = composition.possible_voices();
     if composition.has_relative_times()
         || !composition.elements.iter().all(is_independent)
         || !composition.groups.is_empty()
         || composition.elements.iter().any(Element::has_backdrop)
-        || !composition.voice_overs().is_empty()
+        || voices.iter().any(|(_, role)| *role != Role::Foreground)
         || composition.may_choose_frame()
     {
         // Any source may decide the time, position or stacking order of another element.
@@ -52,6 +54,13 @@ pub fn placeholders(
         .map(|transition| transition.duration.as_f64());
     let margin = transitions.fold(0.0, f64::max) / 2.0
         + MediaTime::of_frame(FrameIndex(2), composition.frame_rate).as_f64();
+    if !voices.is_empty() {
+        let since = first_second_under_voice(composition, |element| ends(element).1);
+        if times.iter().any(|time| time.as_f64() + margin >= since) {
+            // Any source may decide where the recording is cut, and so whether it is a voice.
+            return Vec::new();
+        }
+    }
     // The seconds of the elements that a frame may show held, or that decide how long a hold lasts.
     let mut held = Vec::new();
     for hold in auto_hold::possible(composition, &length) {
@@ -101,6 +110,32 @@ pub fn placeholders(
     .collect()
 }
 
+/// The first second that may look different if a recording turns out to be a voice. That holds the last shot and what is over
+/// it, and their motions span the hold.
+fn first_second_under_voice(
+    composition: &Composition,
+    latest_end: impl Fn(&Element) -> f64,
+) -> f64 {
+    let timeline = Timeline::new(composition.clone(), Vec::new());
+    let start = |element: &Element| element.common().time.as_f64();
+    let output_end = composition.duration.map_or(f64::MAX, MediaTime::as_f64);
+    let visible = || composition.elements.iter().filter(|one| one.is_visible());
+    let is_shot = |element: &&Element| {
+        let blend_mode = element.visual().map(|visual| visual.blend_mode);
+        element.is_footage()
+            && !element.is_mask()
+            && blend_mode == Some(Blend::NONE)
+            && timeline.fills_canvas(element)
+            && start(element) < output_end
+    };
+    let last_shot = visible().filter(is_shot).map(start).fold(0.0, f64::max);
+    visible()
+        .filter(|one| one.visual().is_some_and(|visual| !visual.motion.is_empty()))
+        .filter(|one| latest_end(one) > last_shot)
+        .map(start)
+        .fold(last_shot, f64::min)
+}
+
 /// The earliest and the latest time at which the element can end, if its source is at most `length` seconds long.
 fn end_bounds(element: &Element, length: Option<f64>) -> (f64, f64) {
     let start = element.common().time.as_f64();
@@ -142,7 +177,7 @@ mod tests {
             {"type": "video", "source_url": url("upload")},
             {"type": "video", "source_url": url("b"), "time": 2, "duration": 2},
             {"type": "video", "source_url": url("c"), "time": 4},
-            {"type": "audio", "source_url": url("music")},
+            {"type": "audio", "source_url": url("music"), "volume": 30},
         ]});
         let clip = || video(16, 9, frames(0, 30, 60));
         let probed = vec![picture(8, 8), clip(), clip(), clip(), sound(60)];

@@ -33,7 +33,8 @@ pub use transcript::{TimedWord, Transcript};
 pub(crate) use transcript::{ends_clause, is_list_number, srt};
 pub use voice_coverage::{Coverage, Omission};
 pub use voice_misreading::Misreading;
-pub(crate) use voice_overs::negligible_tail;
+pub use voice_overs::{Remainder, Verdict};
+pub(crate) use voice_overs::{Role, negligible_tail};
 
 /// A start and an end.
 pub type Span = (i64, i64);
@@ -58,6 +59,9 @@ pub struct Speech {
     /// The voice's result, if the source is synthesised.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub synthesised: Option<Synthesised>,
+    /// What the detector has heard after cuts, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub verdicts: Vec<(Remainder, Verdict)>,
 }
 
 /// One task for the engine.
@@ -103,6 +107,13 @@ impl Speech {
     pub fn extend(&mut self, other: Self) {
         self.regions.extend(other.regions);
         self.chunks.extend(other.chunks);
+        self.verdicts.extend(other.verdicts);
+    }
+
+    /// `None`: the detector has not heard it yet.
+    pub fn verdict(&self, remainder: Remainder) -> Option<Verdict> {
+        let mut verdicts = self.verdicts.iter();
+        Some(verdicts.find(|(known, _)| *known == remainder)?.1)
     }
 
     /// The known words of the chunks that have a region in use, and those chunks that are to be transcribed next.

@@ -51,7 +51,7 @@ fn latest_end(composition: &Composition) -> Option<MediaTime> {
 
 /// The end of an output without `duration`, if all elements that decide it have absolute times.
 fn derived_end(composition: &Composition) -> Option<MediaTime> {
-    if !composition.voice_overs().is_empty() {
+    if !composition.possible_voices().is_empty() {
         return None;
     }
     let mut end = None;

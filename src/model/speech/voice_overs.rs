@@ -1,19 +1,87 @@
-//! The audio that must play to its end, and so lengthens an output without `duration`.
+//! The audio that may be a voice, as far as the request tells, and what the detector hears of it.
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
+use super::Span;
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind};
+
+/// Quieter audio is background.
+const MIN_GAIN: f64 = 0.5;
 
 /// What a voice may lose at its end without losing a word.
 pub(crate) fn negligible_tail() -> MediaTime {
     MediaTime::new(1, 10)
 }
 
+/// The audio after a cut that the detector hears. Times are milliseconds of source time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Remainder {
+    /// The audio track.
+    pub track: usize,
+    /// Only speech after it counts.
+    pub cut: i64,
+    /// The audio to decode.
+    pub span: Span,
+}
+
+impl Remainder {
+    /// The longest span.
+    pub(crate) const MAX_LENGTH: i64 = 15_000;
+    /// In less audio, a pause is a matter of chance. A shorter remainder gets context from before the cut.
+    const MIN_LENGTH: i64 = 6_000;
+
+    /// That of a clip that plays `trim`.
+    pub(crate) fn new(track: usize, trim: Span, cut: i64) -> Self {
+        let (first, last) = trim;
+        let start = cut.min(last - Self::MIN_LENGTH).max(first);
+        Self {
+            track,
+            cut,
+            span: (start, last.min(start + Self::MAX_LENGTH)),
+        }
+    }
+}
+
+/// What a [`Remainder`] has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Verdict {
+    /// Music, sung or not, noise or silence.
+    NoSpeech,
+    /// Speech over music or noise.
+    Speech,
+    /// Speech with silent pauses.
+    SpeechWithPauses,
+}
+
+/// Why an audio element may be a voice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// It is `speech`, and so a voice for certain.
+    Synthesised,
+    /// Others duck under it.
+    Trigger,
+    /// It shows no sign of being music.
+    Foreground,
+}
+
+impl Role {
+    /// Whether a recording with this verdict is a voice.
+    pub(crate) fn accepts(self, verdict: Verdict) -> bool {
+        match verdict {
+            Verdict::NoSpeech => false,
+            Verdict::Speech => self == Self::Trigger,
+            Verdict::SpeechWithPauses => true,
+        }
+    }
+}
+
 impl Composition {
-    /// The audible `speech`, and the audio that others duck under, unless the request gives it an end of its own. There are
-    /// none in the hosted dialect, or in an output without audio.
-    pub(crate) fn voice_overs(&self) -> Vec<&Element> {
+    /// The audible audio elements without an end of their own that may be voices. There are none in the hosted dialect, or
+    /// in an output without audio.
+    pub(crate) fn possible_voices(&self) -> Vec<(&Element, Role)> {
         if self.is_hosted() || self.output_format.facts().sound.is_none() {
             return Vec::new();
         }
@@ -28,21 +96,59 @@ impl Composition {
             .filter(|one| one.common().stated.has("duration"))
             .filter_map(Element::followed)
             .collect();
-        let is_voice_over = |element: &&Element| {
+        let role = |element: &Element| {
             let ElementKind::Audio(audio) = &element.kind else {
-                return false;
+                return None;
             };
-            let id = audio.common.id.as_deref();
-            let is_recorded_voice = audio.clip.duck.is_none()
-                && id.is_some_and(|id| triggers.contains(id) && !excerpts.contains(id));
-            let mut scenes = self.ancestors(element).filter_map(Element::scene);
-            (audio.speech.is_some() || is_recorded_voice)
-                && audio.clip.out_point.is_none()
-                && !audio.clip.repeats
-                && !audio.common.stated.has("duration")
-                && element.gain() > 0.0
-                && scenes.all(|scene| scene.volume > 0.0)
+            let clip = &audio.clip;
+            let is_among = |ids: &BTreeSet<&str>| {
+                audio
+                    .common
+                    .id
+                    .as_deref()
+                    .is_some_and(|id| ids.contains(id))
+            };
+            let scenes = self.ancestors(element).filter_map(Element::scene);
+            let gain = scenes.fold(element.gain(), |gain, scene| gain * scene.volume);
+            let has_end =
+                clip.out_point.is_some() || clip.repeats || audio.common.stated.has("duration");
+            if has_end || gain <= 0.0 {
+                None
+            } else if audio.speech.is_some() {
+                Some(Role::Synthesised)
+            } else if clip.duck.is_some() || is_among(&excerpts) {
+                None
+            } else if is_among(&triggers) {
+                Some(Role::Trigger)
+            } else {
+                let fades_out = clip.fade_out_duration > MediaTime::ZERO;
+                (!fades_out && gain * final_volume(element) >= MIN_GAIN).then_some(Role::Foreground)
+            }
         };
-        visible().filter(is_voice_over).collect()
+        visible()
+            .filter_map(|element| Some((element, role(element)?)))
+            .collect()
     }
+
+    /// The URLs of the recordings that the detector may have to hear.
+    pub fn listened_urls(&self) -> BTreeSet<&str> {
+        let has_end = self.duration.is_some() || self.relative_end.is_some();
+        if !has_end && self.elements.iter().all(|one| one.visual().is_none()) {
+            // All audio plays to its end.
+            return BTreeSet::new();
+        }
+        let mut recordings = self.possible_voices();
+        recordings.retain(|(_, role)| *role != Role::Synthesised);
+        recordings
+            .into_iter()
+            .filter_map(|(element, _)| Some(element.kind.source()?.0))
+            .collect()
+    }
+}
+
+/// The factor of the last volume keyframe, or 1.
+fn final_volume(element: &Element) -> f64 {
+    let keyframes = element.common().keyframes.as_ref();
+    let last = keyframes.and_then(|keyframes| keyframes.volume.as_ref()?.last());
+    last.map_or(1.0, |keyframe| keyframe.value)
 }

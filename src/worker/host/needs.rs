@@ -45,11 +45,11 @@ impl Needs {
         if !can_fall_back(assignment) {
             return Self::default();
         }
+        let spoken = composition.spoken_clips();
+        let mut heard = composition.listened_urls();
+        heard.extend(spoken.filter_map(|clip| Some(clip.kind.source()?.0)));
         Self::by(composition, object, |is_source| {
-            let mut spoken = composition
-                .spoken_clips()
-                .filter_map(|clip| clip.kind.source());
-            if composition.encoding.smart_copy || spoken.any(|(url, _)| is_source(url)) {
+            if composition.encoding.smart_copy || heard.iter().any(|url| is_source(url)) {
                 plan::render_excerpt(composition, is_source)
             } else {
                 Some(Spans::new())

@@ -148,11 +148,11 @@ struct Output<'a> {
 }
 
 impl Output<'_> {
-    /// The record of a prepare that has ended. Caches the speech regions that it detected.
+    /// The record of a prepare that has ended. Caches the speech regions and the voices that it detected.
     async fn prepared(&self) -> Result<Prepared, Failure> {
         let prepared: Prepared = accept::read_json(&stage::kept_order(&self.dirs)).await?;
         speech::Cache::of(self.shared, self.assignment)
-            .keep_regions(&self.dirs, &prepared.order.sources)
+            .keep_detected(&self.dirs, &prepared.order.sources)
             .await;
         Ok(prepared)
     }

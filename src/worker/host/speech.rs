@@ -1,10 +1,12 @@
 //! The node's part in speech: the cache, the list of chunks that prepare asks for, and the transcription of one.
 
+use std::collections::BTreeSet;
+
 use actors::ports::Assignment;
 use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure, JobId, Label, ObjectRef};
-use framelane_model::speech::{Chunk, SAMPLE_RATE, Speech, Transcribed};
+use framelane_model::speech::{Chunk, Remainder, SAMPLE_RATE, Speech, Transcribed, Verdict};
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde::{Deserialize, Serialize};
 
@@ -13,6 +15,7 @@ use super::take::take;
 use super::{Shared, accept, stages};
 use crate::composition::Composition;
 use crate::failure;
+use crate::listening::{VERDICTS_FILE, Verdicts};
 use crate::order::FetchedSource;
 use crate::scratch::RunDirs;
 use crate::speech::{Detected, REGIONS_FILE};
@@ -24,6 +27,12 @@ const REGIONS: &str = "regions";
 /// The same for chunks, before their model's digest. The number rises when the alignment changes: another version of the
 /// whole cache would also discard the recordings that were paid for.
 const CHUNKS: &str = "words-1-";
+
+/// The name of a source's verdicts. They share an entry, because one song may be cut at thousands of times. The number rises
+/// when the detector's thresholds change.
+const VERDICTS: &str = "verdicts-1";
+/// The latest verdicts that it keeps.
+const MAX_VERDICTS: usize = 256;
 
 /// The usage counter of audio that was transcribed for a task or render.
 const TRANSCRIBED_MS: Label = Label::new("transcribed_ms").expect("a valid label");
@@ -102,6 +111,14 @@ impl<'a> Cache<'a> {
         }
     }
 
+    async fn verdicts(self, source: Digest) -> Vec<(Remainder, Verdict)> {
+        let Some(entries) = self.entries(source) else {
+            return Vec::new();
+        };
+        let json = entries.get(VERDICTS).await.unwrap_or_default();
+        serde_json::from_slice::<Speech>(&json).map_or_else(|_| Vec::new(), |entry| entry.verdicts)
+    }
+
     /// The start of the names of the chunks that this node's model has transcribed.
     async fn model(self) -> Option<String> {
         let digest = self.shared.speech.as_ref()?.digest().await?;
@@ -147,11 +164,50 @@ impl<'a> Cache<'a> {
                 .speech
                 .extend(self.read(source.object.sha256, is_wanted).await);
         }
+        let listened = composition.listened_urls();
+        for source in sources {
+            if listened.contains(source.url.as_str()) {
+                source.speech.verdicts = self.verdicts(source.object.sha256).await;
+            }
+        }
         Ok(())
     }
 
-    /// Caches the regions that a run has detected in its `sources`.
-    pub(super) async fn keep_regions(self, dirs: &RunDirs, sources: &[FetchedSource]) {
+    /// Caches what a run has detected in its `sources`.
+    pub(super) async fn keep_detected(self, dirs: &RunDirs, sources: &[FetchedSource]) {
+        self.keep_regions(dirs, sources).await;
+        self.keep_verdicts(dirs, sources).await;
+    }
+
+    /// Of concurrent runs, the last one wins. The others' verdicts are then found again.
+    async fn keep_verdicts(self, dirs: &RunDirs, sources: &[FetchedSource]) {
+        let Ok(file) = take(dirs, &dirs.output.join(VERDICTS_FILE)) else {
+            return;
+        };
+        let found: Verdicts = accept::read_json(&file).await.unwrap_or_default();
+        let digests = BTreeSet::from_iter(sources.iter().map(|source| source.object.sha256));
+        for source in digests {
+            let mut added = Vec::new();
+            for &((digest, remainder), verdict) in &found {
+                if digest == source {
+                    added.push((remainder, verdict));
+                }
+            }
+            if added.is_empty() {
+                continue;
+            }
+            let mut verdicts = self.verdicts(source).await;
+            verdicts.append(&mut added);
+            verdicts.drain(..verdicts.len().saturating_sub(MAX_VERDICTS));
+            let entry = Speech {
+                verdicts,
+                ..Speech::default()
+            };
+            self.save(source, VERDICTS, &entry).await;
+        }
+    }
+
+    async fn keep_regions(self, dirs: &RunDirs, sources: &[FetchedSource]) {
         let Ok(file) = take(dirs, &dirs.output.join(REGIONS_FILE)) else {
             return;
         };

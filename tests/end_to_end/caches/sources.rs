@@ -96,7 +96,7 @@ async fn an_oversized_source_renders_and_previews_read_only_what_they_show() -> 
     let composition = json!({"width": 160, "height": 90, "frame_rate": 10, "elements": [
         {"type": "video", "source_url": upload(&client, &small).await?},
         {"type": "video", "source_url": upload(&client, &large).await?, "time": 4, "duration": 1},
-        {"type": "audio", "source_url": origin.url("small.mp4")},
+        {"type": "audio", "source_url": origin.url("small.mp4"), "volume": 30},
     ]});
     let only_small_is_cached = async || Ok(cached_bytes(&server) == small.len() as u64);
     wait_until("the large source is evicted", only_small_is_cached).await?;

@@ -50,7 +50,7 @@ async fn a_hung_call_blocks_only_speech_and_counts_after_a_cancel() -> Result<()
         anyhow::bail!("the upload was rejected");
     };
     let elements = json!([
-        {"type": "audio", "source_url": upload["source_url"]},
+        {"type": "audio", "source_url": upload["source_url"], "duration": "end"},
         {"type": "audio", "time": 2, "speech": {"text": "After the end", "provider": NAME}},
     ]);
     let other = api

@@ -1,4 +1,4 @@
-//! Finds the `speech` that loses words to a length that the request states.
+//! Finds the voices that lose words.
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Warning, WarningCode};
@@ -7,6 +7,7 @@ use crate::timeline::Timeline;
 use crate::timeline::captioning::cues::millis;
 use crate::timeline::resolving::cuts::Span;
 use crate::timeline::resolving::relative::RequestedLengths;
+use crate::timeline::resolving::voices::{Loss, MAX_ADDED_SECONDS, Voices};
 
 /// Seconds of silence that a provider's audio may end with, besides the pauses of its text.
 const MAX_TRAILING_SILENCE: f64 = 1.0;
@@ -15,6 +16,7 @@ const MAX_TRAILING_SILENCE: f64 = 1.0;
 pub(crate) fn failures(
     timeline: &Timeline,
     requested: &RequestedLengths,
+    voices: &Voices,
     speech: &[Speech],
 ) -> Vec<Warning> {
     let failure = |element: &Element| {
@@ -29,11 +31,47 @@ pub(crate) fn failures(
         })
     };
     let utterances = timeline.composition.utterances();
-    utterances
+    let synthesised = utterances
         .map(|(element, _)| element)
         .filter(|element| timeline.gain(element) > 0.0)
-        .filter_map(failure)
-        .collect()
+        .filter_map(failure);
+    let losses = voices.losses.iter();
+    let recorded = losses
+        .filter(|(_, loss)| **loss == Loss::Words)
+        .map(|(index, _)| &timeline.composition.elements[*index])
+        .filter_map(|element| of_recording(timeline, requested, element));
+    synthesised.chain(recorded).collect()
+}
+
+/// The failure of a recording that has words after its cut, unless it has lengthened the output.
+fn of_recording(
+    timeline: &Timeline,
+    requested: &RequestedLengths,
+    element: &Element,
+) -> Option<Warning> {
+    let (_, end) = timeline.span(element)?;
+    let problem = if timeline.voices.contains(&element.index) {
+        let (cut, owner) = stated_cut(timeline, requested, element)
+            .filter(|(cut, _)| end > *cut + negligible_tail())?;
+        format!("the duration of {owner} cuts it off at {cut}; remove or raise that duration")
+    } else {
+        format!(
+            "a recording adds at most {MAX_ADDED_SECONDS} s to the output; set the composition's duration to {{\"until\": {:?}}}",
+            element
+                .common()
+                .id
+                .as_deref()
+                .unwrap_or("an id of this element")
+        )
+    };
+    let message = format!(
+        "the voice lasts until {end}, but {problem}, or give the audio \"duration\": \"end\" to cut it on purpose"
+    );
+    Some(Warning::of(
+        element.path(),
+        WarningCode::SpeechCutOff,
+        message,
+    ))
 }
 
 /// The earliest stated end around an element, and whose it is. Its own counts only if that is relative.

@@ -1,8 +1,11 @@
 //! Warnings about audio that is probably a voice: it is cut off, or out of sync with its camera.
 
+use std::collections::BTreeMap;
+
 use crate::composition::time::MediaTime;
 use crate::composition::{Clip, Element, ElementKind, RelativeDuration, Warning, WarningCode};
 use crate::timeline::Timeline;
+use crate::timeline::resolving::voices::Loss;
 
 /// The clips that one is compared with. Each comparison may visit 4,000 cuts.
 const MAX_COMPARED: usize = 4;
@@ -15,9 +18,10 @@ impl Timeline {
             || element.is_animated()
     }
 
-    /// The audio elements that are probably meant to play to their end: speech, those that other audio ducks under, and those with
-    /// no sign of being music in a scene or beside a visual that lasts or holds until the end.
-    pub(crate) fn leading_audio(&self) -> Vec<usize> {
+    /// The audio elements that are probably meant to play to their end. `losses` decide for those that the detector has heard.
+    /// Of the others, they are speech, those that other audio ducks under, and those with no sign of being music in a scene or
+    /// beside a visual that lasts or holds until the end.
+    pub(crate) fn leading_audio(&self, losses: &BTreeMap<usize, Loss>) -> Vec<usize> {
         let composition = &self.composition;
         let has_duration = composition.duration.is_some() || composition.relative_end.is_some();
         let visible = || composition.elements.iter().filter(|one| one.is_visible());
@@ -35,6 +39,9 @@ impl Timeline {
             let ElementKind::Audio(audio) = &element.kind else {
                 return false;
             };
+            if let Some(loss) = losses.get(&element.index) {
+                return *loss == Loss::PossibleWords;
+            }
             let is_in_scene = !composition.ancestors(element).all(Element::is_open_box);
             let is_trigger = audio
                 .common
@@ -82,8 +89,8 @@ impl Timeline {
                     element.common().id.as_deref().unwrap_or("an id of this element")
                 ),
                 None => format!(
-                    "the audio lasts until {end}, but the output ends with its last visual element at {cut}; to play \
-                     all of it, set the composition's duration to {{\"until\": {:?}}}",
+                    "the audio lasts until {end}, but the output ends at {cut}; to play all of it, set the \
+                     composition's duration to {{\"until\": {:?}}}",
                     element.common().id.as_deref().unwrap_or("an id of this element")
                 ),
             };

@@ -1,5 +1,8 @@
-//! The length of the output.
+//! The lengths of the output and of scenes that state none.
 
+use std::cell::LazyCell;
+
+use super::auto_hold::lone_clip;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, ElementKind, Limits, RelativeDuration};
 use crate::output::Holds;
@@ -35,41 +38,91 @@ impl Timeline {
             .map_or(Ok(duration), |message| Err(exceeded(message)))
     }
 
-    /// The length asked for, or the latest end of the visible elements. Sound without an
-    /// `out_point` counts only when nothing visual has an end, or if it is a voice-over.
+    /// The length asked for, or the latest end of the visible elements. Audio without an `out_point` counts only if nothing
+    /// visual has an end, or if it is one of [`Self::voices`].
     pub(crate) fn derived_duration(&self) -> MediaTime {
         if let Some(duration) = self.composition.duration {
             return duration;
         }
-        let visible = || {
-            self.composition
-                .timed_children(None)
-                .into_iter()
-                .filter(|e| e.is_visible() && self.is_timed(e))
+        let mut timed = self.composition.timed_children(None);
+        timed.retain(|element| element.is_visible() && self.is_timed(element));
+        let (visual, audio): (Vec<&Element>, Vec<&Element>) = timed
+            .into_iter()
+            .partition(|element| element.visual().is_some());
+        let is_trimmed = |one: &&Element| one.clip().is_some_and(|clip| clip.out_point.is_some());
+        let lone_end = lone_clip(self).map(|(_, end)| end);
+        let end = match content_end(self, None, visual).max(lone_end) {
+            Some(end) => {
+                let trimmed_end = latest_end(self, audio.into_iter().filter(is_trimmed));
+                trimmed_end.map_or(end, |trimmed_end| trimmed_end.max(end))
+            }
+            None => latest_end(self, audio).unwrap_or(MediaTime::new(DEFAULT_SECONDS, 1)),
         };
-        let latest = |elements: &mut dyn Iterator<Item = &Element>| {
-            elements
-                .filter_map(|element| Some(self.span(element)?.1))
-                .max()
-        };
-        let visual = latest(&mut visible().filter(|e| e.visual().is_some()));
-        let trimmed_sound = latest(&mut visible().filter(
-            |e| matches!(&e.kind, ElementKind::Audio(audio) if audio.clip.out_point.is_some()),
-        ));
-        let any_sound =
-            || latest(&mut visible().filter(|e| matches!(e.kind, ElementKind::Audio(_))));
-        let end = match visual {
-            Some(end) => trimmed_sound.map_or(end, |sound| sound.max(end)),
-            None => any_sound().unwrap_or(MediaTime::new(DEFAULT_SECONDS, 1)),
-        };
-        let is_open =
-            |scene: &Element| scene.common().relative_duration == Some(RelativeDuration::End);
         let elements = &self.composition.elements;
-        let mut voices = Vec::from_iter(self.voices.iter().map(|voice| &elements[*voice]));
-        voices
-            .retain(|voice| self.is_timed(voice) && self.composition.ancestors(voice).all(is_open));
-        latest(&mut voices.into_iter())
-            .filter(|voice| *voice > end + negligible_tail())
+        let voices = self.voices.iter().filter_map(|voice| elements.get(*voice));
+        let lengthening = voices
+            .filter(|voice| self.is_timed(voice) && self.composition.ancestors(voice).all(is_open));
+        latest_end(self, lengthening)
+            .filter(|voice_end| *voice_end > end + negligible_tail())
             .unwrap_or(end)
     }
+}
+
+fn is_open(element: &Element) -> bool {
+    element.common().relative_duration == Some(RelativeDuration::End)
+}
+
+fn latest_end<'a>(
+    timeline: &Timeline,
+    elements: impl IntoIterator<Item = &'a Element>,
+) -> Option<MediaTime> {
+    let spans = elements.into_iter().filter_map(|one| timeline.span(one));
+    spans.map(|(_, end)| end).max()
+}
+
+/// The latest end of `elements`, which are in the scene `list` or at the top level. A caption file that outlasts the clips
+/// there counts only as long as those.
+pub(super) fn content_end<'a>(
+    timeline: &Timeline,
+    list: Option<usize>,
+    elements: impl IntoIterator<Item = &'a Element>,
+) -> Option<MediaTime> {
+    let clips_end = LazyCell::new(|| clips_end(timeline, list));
+    let end = |element: &Element| {
+        let (start, end) = timeline.span(element)?;
+        let ends_with_cues = element.captions_url().is_some()
+            && element.followed().is_none()
+            && !element.common().stated.has("duration")
+            && !timeline.composition.is_hosted();
+        let limit = if ends_with_cues { *clips_end } else { None };
+        let limit = limit.filter(|limit| start < *limit);
+        Some(limit.map_or(end, |limit| limit.min(end)))
+    };
+    elements.into_iter().filter_map(end).max()
+}
+
+/// The end of the clips in a list that captions may transcribe. `None`: it has none, or one of them lasts until `"end"`.
+fn clips_end(timeline: &Timeline, list: Option<usize>) -> Option<MediaTime> {
+    let mut clips = timeline.composition.timed_children(list);
+    clips.retain(|element| !element.is_open_box() && has_clip(timeline, element));
+    if clips.iter().any(|clip| !timeline.is_timed(clip)) {
+        return None;
+    }
+    latest_end(timeline, clips)
+}
+
+/// Whether an element is or holds a video, or audio that shows no sign of being music.
+fn has_clip(timeline: &Timeline, element: &Element) -> bool {
+    element.is_visible()
+        && match &element.kind {
+            ElementKind::Video(_) => true,
+            ElementKind::Audio(audio) => {
+                audio.speech.is_some() || !audio.clip.repeats && !timeline.is_background(element)
+            }
+            ElementKind::Scene(_) => {
+                let mut children = timeline.composition.children(Some(element.index));
+                children.any(|child| has_clip(timeline, child))
+            }
+            _ => false,
+        }
 }

@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use super::cuts::Cuts;
+use super::voices;
 use crate::composition::time::{FrameIndex, MediaTime};
 use crate::composition::{Clip, Composition, Element, Outline, SourceKind};
 use crate::timeline::Timeline;
@@ -46,6 +47,8 @@ fn planned_duration(composition: Composition, length_of: LengthOf<'_>) -> Option
         }
     }
     timeline.default_caption_durations().ok()?;
+    // A recording may be music, which must not count. The quota is checked again once the detector has heard it.
+    timeline.voices = voices::synthesised(&timeline.composition);
     // A time may exceed its limit only under those assumptions. The elements that are timed by then still count.
     if timeline.resolve_relative_times().is_err() && timeline.composition.relative_end.is_some() {
         return None;

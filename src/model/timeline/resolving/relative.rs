@@ -2,6 +2,7 @@
 
 use framelane_types::FrameIndex;
 
+use super::duration::content_end;
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::{Unknown, extending, scenes_of_followed, timing_order};
 use crate::composition::{
@@ -301,10 +302,8 @@ impl Timeline {
                             - start
                     }
                     None => {
-                        let ends = extending(composition, element)
-                            .filter_map(|child| Some(self.span(child)?.1));
                         // Only an invisible scene has no such element.
-                        ends.max()
+                        content_end(self, Some(index), extending(composition, element))
                             .map_or(MediaTime::new(1, 1), |end| (end - start).times(1.0))
                     }
                 }

@@ -20,6 +20,7 @@ use std::collections::BTreeSet;
 
 use self::phrases::Phrases;
 pub use self::speed::{Listen, Tail};
+use super::voices::{self, Unheard};
 use crate::composition::late::{LateFields, Phrase, Relation};
 use crate::composition::time::MediaTime;
 use crate::composition::timing_order::Unknown;
@@ -39,6 +40,8 @@ pub struct Decision {
     pub warnings: Vec<Warning>,
     /// The chunks that phrases need transcribed.
     pub missing: Missing,
+    /// The recordings that may lengthen the output. The numbers assume that they do not.
+    pub unheard: Unheard,
 }
 
 impl LateRequest {
@@ -103,7 +106,30 @@ fn decide_times(
     timeline.default_caption_durations()?;
     timeline.resolve_fixed_keyframes();
     let clips = played_words::of_clips(&timeline, fields, speech, &mut decision.missing)?;
-    let mut phrases = Phrases::new(&clips);
+    let mut settle = |timeline: &Timeline| {
+        let phrases = Phrases::new(&clips);
+        settle_with_retries(fields, timeline, phrases, speech, listen, decision)
+    };
+    timeline.voices = voices::synthesised(&timeline.composition);
+    let trial = settle(&timeline)?;
+    let voices = voices::judge(&trial, &timeline.requested_lengths(), speech);
+    if voices.playing != timeline.voices {
+        timeline.voices = voices.playing;
+        settle(&timeline)?;
+    }
+    decision.unheard = voices.unheard;
+    Ok(())
+}
+
+/// A copy of `timeline` with all its times settled.
+fn settle_with_retries<'a>(
+    fields: &'a LateFields,
+    timeline: &Timeline,
+    mut phrases: Phrases<'a>,
+    speech: &[Speech],
+    listen: Listen<'_>,
+    decision: &mut Decision,
+) -> Result<Timeline, ResolveError> {
     let order = fields
         .timing_order(&timeline.composition)
         .map_err(|time| timeline.unresolved(time))?;
@@ -120,7 +146,8 @@ fn decide_times(
             listen,
             decision,
         ) else {
-            return phrases.check_played(&attempt);
+            phrases.check_played(&attempt)?;
+            return Ok(attempt);
         };
         errors.push((phrases.resolved_count(), error));
         if phrases.backtrack(&attempt).is_none() {
@@ -128,7 +155,7 @@ fn decide_times(
         }
     }
     let furthest = errors.into_iter().max_by_key(|(resolved, _)| *resolved);
-    furthest.map_or(Ok(()), |(_, error)| Err(error))
+    furthest.map_or_else(|| Ok(timeline.clone()), |(_, error)| Err(error))
 }
 
 fn settle_all<'a>(
@@ -148,6 +175,7 @@ fn settle_all<'a>(
     for fit in &fields.fits {
         speed::apply(timeline, fit, listen);
     }
+    numbers.speeds.clear();
     // The second pass repeats the warnings of times that stay relative.
     let mut repeated = Vec::new();
     for &time in order {
