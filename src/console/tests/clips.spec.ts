@@ -197,6 +197,24 @@ test("footage is reframed by a drag, and frozen at the playhead", async ({ page,
   await expectDraft(page).toMatchObject({ elements: [{}, { height: "100vmin", focus: { x: 0.719 } }, {}] });
 });
 
+test("a longer voice lengthens the video, and longer music fades out", async ({ page, browserCopy }) => {
+  const add = (name) => page.locator("[type=file]").setInputFiles(browserCopy(`../../docs/examples/media/${name}`));
+  await page.goto("/play");
+  await replace(page, CANVAS);
+  await page.locator("[type=file]").setInputFiles(browserCopy(clip("red")));
+  await expectClips(page).toBe("red 0-2");
+  await add("voice-over.mp3");
+  await expect(page.getByText("voice-over.mp3 is a voice")).toBeVisible();
+  await settled(page);
+  await expect(page.getByLabel("Timeline")).not.toContainText("/ 2.00 s");
+  await button(page, "Undo").click();
+  await add("music.mp3");
+  await expectDraft(page).toHaveProperty("elements.1.name", "music.mp3");
+  await settled(page);
+  await expectDraft(page).toHaveProperty("elements.1.fade_out_duration", 1);
+  await expect(page.getByLabel("Timeline")).toContainText("/ 2.00 s");
+});
+
 test("own audio drops the audiogram's sample captions, and a transcript takes their place", async ({
   page,
   browserCopy,

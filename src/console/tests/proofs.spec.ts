@@ -143,6 +143,20 @@ test("repeated warnings are grouped in the editor and in a render", async ({ pag
   await expect(page.getByRole("dialog").locator("summary")).toContainText("2 warnings");
 });
 
+test("corrections are listed in the editor and on a proof, and are no problems", async ({ page }) => {
+  const variables = { ...TEMPLATE.variables, tint: { type: "color", default: "white" } };
+  await page.goto("/play");
+  await replace(page, { ...TEMPLATE, variables });
+  await page.getByText("1 correction").click();
+  await page.getByRole("button", { name: /text_color/ }).click();
+  await expect(field(page, "Font size")).toHaveValue("8");
+  await expect(page.getByRole("log")).toHaveText("No problems.");
+  await audit(page);
+  await dropRows(page, "name,tint\nAl,black\nJo,white");
+  await expect(grid(page)).toContainText("2 of 2 rows");
+  await expect(page.locator(".proof", { has: page.getByTitle("text_color") })).toHaveText([/Jo.*1 correction/]);
+});
+
 test.describe(() => {
   test.use({ provoked: /status of (404|409|422|429|502|503)/ });
   const rejection = (status, code, details) => ({ status, json: { error: { code, message: code, details } } });

@@ -67,19 +67,23 @@ function logoBox({ probe }: Upload): Values {
   };
 }
 
-/** Audio that outlasts the video fades out with it. */
+/** A voice that outlasts the video lengthens it. Other such audio fades out with it. */
 function withAudio({ text, inspect }: Context, name: string, { source_url, probe }: Upload): Edit {
   const count = childrenOf(parse(text), "").size;
-  const video = count ? inspect(text).layout.duration : undefined;
+  const video = count ? inspect(text).layout.duration : 0;
   const excess = video && probe?.duration ? probe.duration - video : 0;
-  const audio = { type: "audio", name, source_url, ...(excess > 0 && { fade_out_duration: FADE_SECONDS }) };
-  const edit = inserted(text, childPath("", count), inline(audio));
+  const edit = inserted(text, childPath("", count), inline({ type: "audio", name, source_url }));
   if (excess < -1) return { ...edit, note: `${name} ends before the video. To repeat it, select Loop.` };
   if (excess <= 0) return edit;
   const offers = clipsOf(parse(text), "").size
     ? [{ label: "Fit the pictures to it", command: fitClipsTo(edit.selected) }]
     : undefined;
-  return { ...edit, offers, note: `${name} is longer than the video, and fades out with it.` };
+  // The server recognises a voice, unless it fades out.
+  const { layout } = inspect(edit.text);
+  if (layout.duration > video + 1 / layout.frame_rate)
+    return { ...edit, offers, note: `${name} is a voice, so the video now lasts until it ends.` };
+  const faded = withFields(edit.text, steps(edit.selected), { fade_out_duration: FADE_SECONDS });
+  return { ...edit, text: faded, offers, note: `${name} is longer than the video, and fades out with it.` };
 }
 
 /** Makes an element able to show a file. Throws if it cannot. */
