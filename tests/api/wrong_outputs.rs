@@ -32,7 +32,7 @@ async fn a_wrong_output_is_rejected_unless_it_is_allowed() {
         json!(["unit_mistaken", null, null])
     );
 
-    body["allow"] = json!(["redaction_uncovered"]);
+    body["allow"] = json!(["filter_hidden"]);
     assert_has(&world.post("/v1/renders", &body).await, 422, "allow[0]");
 }
 

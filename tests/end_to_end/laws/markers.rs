@@ -76,7 +76,7 @@ pub(super) struct Video {
 impl Video {
     pub(super) async fn decode(rendered: &Rendered) -> Result<Self> {
         let side = |name: &str| -> Result<u32> {
-            let pixels = rendered.render["composition"][name].as_u64();
+            let pixels = rendered.render["output"][name].as_u64();
             Ok(u32::try_from(pixels.context("the render has no size")?)?)
         };
         let width = side("width")?;
