@@ -43,7 +43,7 @@ pub use check::{
     validate_webhook,
 };
 pub use check::{validate_remove_background, validate_request, validate_speak};
-pub(crate) use contract::{Aspect, aim, flex, scaled_size};
+pub(crate) use contract::{Aspect, Coordinate, aim, flex, scaled_size};
 pub use contract::{
     Audio, AudioChannel, BackgroundStyle, CaptionsOutput, ChromaSettings, Clip, Common,
     Composition, ContentType, Counter, CounterFormat, CurveName, CustomAnimation, CustomAnimations,

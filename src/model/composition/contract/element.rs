@@ -41,7 +41,7 @@ object! {
         /// `blur` fills the rest of the box with a blurred copy, and implies `fit: "contain"`.
         letterbox: Letterbox, or "\"none\"" = Choice::<Letterbox>::NEW;
         /// Holds the last frame, silently, until `duration`, or without one until the scene or output ends. Not allowed
-        /// with `loop`. A full-frame clip holds by itself where black would follow it, unless this is stated as `false`.
+        /// with `loop`. A clip holds by itself over bare background, unless this is stated as `false`.
         hold: bool, or "false" = Bool;
         /// Up to 100 regions of the source that are pixelated, blurred or filled before anything else is done to it.
         redact: Vec<Redaction>, or "[]" = REDACTIONS;

@@ -57,6 +57,7 @@ pub use names::{
     Speed, TextAlign, TextDecoration, TextWrap, TransitionAudio, VerticalAlign, WordStyle,
 };
 pub use picture::{ChromaSettings, Effect, Focus, PictureLook};
+pub(crate) use redact::Coordinate;
 pub use redact::{RedactStyle, Redaction, RedactionKeyframes};
 pub use relative::{Duck, RelativeDuration, RelativeEnd, RelativeTime, Share};
 pub use requests::RemoveBackgroundRequest;

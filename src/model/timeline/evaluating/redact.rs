@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, Redaction, Rgba};
+use crate::composition::{Coordinate, Element, Redaction, Rgba};
 use crate::scene::{HiddenRegion, Layer, Rect};
 use crate::timeline::{MediaInfo, ResolveError, Source};
 
@@ -100,7 +100,7 @@ fn shown_nanos(source: &MediaInfo, frame: u64) -> Option<Range<i128>> {
 fn swept_area(redaction: &Redaction, seconds: &Range<f64>) -> Option<Rect> {
     let coordinates = redaction.coordinates();
     let mut moments = vec![seconds.start];
-    for keys in coordinates.map(|coordinate| coordinate.keyframes()) {
+    for keys in coordinates.map(Coordinate::keyframes) {
         let Some(last) = keys.last() else {
             continue;
         };
