@@ -427,6 +427,6 @@ fn a_caption_file_over_removed_pauses_is_timed_as_with_follow() {
         (stated.frames, &stated.captions)
     );
     let (refused, _) = resolved(&[talk, merged(captions, &json!({"follow": ""}))]);
-    assert_eq!(refused.frames, 240);
+    assert_eq!(refused.frames, stated.frames);
     assert_ne!(refused.captions, stated.captions);
 }
