@@ -28,6 +28,7 @@ impl WarningCode {
             Self::SpeechTruncated => (Sound, Self::SpeechIncomplete),
             Self::AudioUndecodable => (Sound, Self::CodecUnsupported),
             Self::TextTooLong => (Picture, Self::TextOffCanvas),
+            Self::TextUnreadable => (Picture, Self::LowContrast),
             Self::GlyphUnavailable => (Picture, Self::MissingGlyph),
             Self::FontNotInstalled => (Picture, Self::FontSubstituted),
             Self::PresetNotFound => (Picture, Self::UnknownAnimationPreset),
@@ -41,6 +42,8 @@ impl WarningCode {
             Self::CurrencyMismatch => (Any, Self::UnusedData),
             Self::HtmlDrawn => (Picture, Self::SuspiciousValue),
             Self::TimeZoneUnknown => (Any, Self::SuspiciousExpression),
+            Self::RedactionUncovered => (Picture, Self::BackdropUncovered),
+            Self::FitRequired => (Picture, Self::SourceCropped),
             Self::CutsAfterEnd => (Any, Self::Clamped),
             Self::SourceIncomplete => (Any, Self::SourceDamaged),
             _ => return None,
@@ -55,7 +58,7 @@ impl WarningCode {
         )
     }
 
-    /// Damage and missing speech fail in every dialect.
+    /// Damage, missing speech and uncovered footage fail in every dialect.
     fn fails_if_hosted(self) -> bool {
         matches!(
             self,
@@ -64,6 +67,7 @@ impl WarningCode {
                 | Self::AudioUndecodable
                 | Self::WordsUnspoken
                 | Self::SpeechTruncated
+                | Self::RedactionUncovered
         )
     }
 }
@@ -230,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn every_failure_but_those_of_redactions_can_be_allowed() {
+    fn every_failure_but_a_hidden_filter_can_be_allowed() {
         let mut refused = Vec::new();
         for code in WarningCode::ALL {
             let request = Json::new(json!({"allow": [code.as_str()]}));
@@ -241,6 +245,6 @@ mod tests {
                 refused.push(code.as_str());
             }
         }
-        assert_eq!(refused, ["filter_hidden", "redaction_uncovered"]);
+        assert_eq!(refused, ["filter_hidden"]);
     }
 }

@@ -82,8 +82,8 @@ impl<'de> serde::Deserialize<'de> for WarningCode {
 warning_codes! {
     "Wrong output" {
         SpeechCutOff = "speech_cut_off", Failure,
-            cause: "A stated length, `\"duration\": \"end\"` or `fit_speed.max` cuts words off `speech`, or off audio with `fit_speed`",
-            remedy: "Remove the `duration`, shorten the text, or set [`fit_speed`](elements/late-values.md#fitted-speed) or raise its `max`";
+            cause: "A stated length cuts words off a [voice-over](elements/audio.md#voice-overs) or off audio with `fit_speed`, or a recorded voice would add over 60 s",
+            remedy: "Remove the `duration` or set it to `{\"until\": ID}`, shorten the text, or set [`fit_speed`](elements/late-values.md#fitted-speed) or raise its `max`";
         WordsUnspoken = "words_unspoken", Failure,
             cause: "The [voice](voices.md) leaves out words that it cannot read",
             remedy: "Use `pronunciations`, or a voice of their language";
@@ -91,8 +91,11 @@ warning_codes! {
             cause: "The length or the word times of a provider's audio show that it [stopped early](voices.md#incomplete-speech)",
             remedy: "Split or reword the text";
         TextTooLong = "text_too_long", Failure,
-            cause: "Text at rest leaves the canvas even at its `min_font_size`",
+            cause: "Text at rest leaves the canvas even at its `min_font_size`, or [cannot shrink](corrections.md#long-text) without revealing footage",
             remedy: "Shorten or wrap the text, or lower `min_font_size`";
+        TextUnreadable = "text_unreadable", Failure,
+            cause: "Text without a `text_color` rests both on a dark and on a light background, so that [no colour suits it](corrections.md#contrast)",
+            remedy: "Split the text, set `text_color`, or add an outline, a shadow or a background";
         TextEmpty = "text_empty", Failure,
             cause: "A required text variable that is drawn or spoken is empty",
             remedy: "Give it a value, or declare `\"default\": \"\"`";
@@ -151,8 +154,11 @@ warning_codes! {
             cause: "Footage hides a backdrop filter. This cannot be allowed",
             remedy: "Raise its `z_index`, or remove that";
         RedactionUncovered = "redaction_uncovered", Failure,
-            cause: "A redaction misses its footage in some frames. This cannot be allowed",
-            remedy: "Let it start and end with the footage, or put both into one scene";
+            cause: "A [backdrop filter that redacts](elements/shape.md#redaction) misses its footage in some frames",
+            remedy: "Give the footage [`redact`](elements/video.md#redaction) instead";
+        FitRequired = "fit_required", Failure,
+            cause: "The request has no size, and a video that would be [contained](corrections.md) is under a [cover](elements/README.md#covers)",
+            remedy: "Set its `fit`, or `width` and `height`";
     }
 
     "Composition" {
@@ -202,16 +208,16 @@ warning_codes! {
             cause: "Full-frame footage or scenes end, and leave the default background with at most their overlays and captions",
             remedy: "Lengthen the element or close the gap; set `background_color` if it is intended";
         BackdropUncovered = "backdrop_uncovered", Warning,
-            cause: "A transition or a held frame shows what [frosted glass](elements/shape.md#backdrop-filters) blurs",
+            cause: "A transition shows what [frosted glass](elements/shape.md#backdrop-filters) blurs",
             remedy: "Let it start and end with the footage, or put both into one scene";
         TextOffCanvas = "text_off_canvas", Warning,
-            cause: "Text at rest, or its background, crosses an edge of the canvas, and [does not shrink](elements/text.md#long-text)",
+            cause: "Text at rest, or its background, crosses an edge of the canvas, and [does not shrink](corrections.md#long-text)",
             remedy: "Reduce `font_size`, wrap it or move it";
         DurationExceedsSource = "duration_exceeds_source", Warning,
             cause: "The clip ends more than 0.25 s before its `duration`, and is not [held automatically](elements/video.md#automatic-holds)",
             remedy: "Shorten `duration`, or set `loop` or `hold`";
         AudioCutOff = "audio_cut_off", Warning,
-            cause: "Audio that may be a voice is cut off, but it is not known to lose words. That is `speech`, audio that others duck under, and a clip with `fit_speed`. In a scene, or while a visual element lasts until `\"end\"` or has `hold` without a `duration`, it is also audio with neither a fade-out nor a low `volume`",
+            cause: "Audio is cut off that may lose words: speech over music, or a clip that is not [listened to](elements/audio.md#voice-overs) and shows no sign of being music",
             remedy: "Remove the scene's `duration`, or set the composition's `duration` to `{\"until\": ID}`. To speed the voice up, set [`fit_speed`](elements/late-values.md#fitted-speed), or raise its `max`";
         AudioMuted = "audio_muted", Warning,
             cause: "Audio is muted where `speed` changes or is outside 0.25 to 4",
@@ -259,7 +265,7 @@ warning_codes! {
             cause: "A text or a caption shrinks to less than half its `font_size`",
             remedy: "Enlarge the box, shorten the text, set `overflow_wrap` or lower `font_size`";
         LowContrast = "low_contrast", Warning,
-            cause: "Text at rest in a stated colour, without an outline or shadow, has a [contrast](elements/text.md#contrast) below 2:1 with a known background",
+            cause: "Text at rest in a stated colour, without an outline or shadow, has a [contrast](corrections.md#contrast) below 2:1 with a known background",
             remedy: "Change either colour, for example with the `contrast_color` filter, or add an outline or a shadow";
         AlphaDropped = "alpha_dropped", Warning,
             cause: "`background_color` is transparent, but the output has no alpha channel",

@@ -51,11 +51,12 @@ const LOOPS: [&str; 15] = [
 ];
 
 /// The codes of outputs that would be wrong, for which a request is rejected or a render fails.
-pub const WRONG_OUTPUT_CODES: [&str; 24] = [
+pub const WRONG_OUTPUT_CODES: [&str; 26] = [
     "speech_cut_off",
     "words_unspoken",
     "speech_truncated",
     "text_too_long",
+    "text_unreadable",
     "text_empty",
     "currency_mismatch",
     "formula_error",
@@ -76,6 +77,7 @@ pub const WRONG_OUTPUT_CODES: [&str; 24] = [
     "person_not_found",
     "filter_hidden",
     "redaction_uncovered",
+    "fit_required",
 ];
 
 /// Failure codes come from workers, so any other is counted as `other`.

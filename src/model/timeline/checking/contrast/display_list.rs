@@ -180,12 +180,14 @@ impl<'a> DisplayList<'a> {
             background = painted;
         }
         let above = self.overlaps.near(bounds, position + 1..self.items.len());
-        let mut above = above.map(|other| &self.items[other]).filter(overlaps);
+        let above = above.map(|other| &self.items[other]).filter(overlaps);
+        let mut above = above.peekable();
         Some(Surroundings {
             background,
             is_over_transition: below
                 .iter()
                 .any(|item| matches!(item.paint, Paint::Transition)),
+            is_overlaid: above.peek().is_some(),
             is_under_text: above.any(|item| item.element.is_some_and(is_text)),
         })
     }
@@ -194,6 +196,8 @@ impl<'a> DisplayList<'a> {
 pub(super) struct Surroundings {
     pub(super) background: ColorRange,
     pub(super) is_over_transition: bool,
+    /// Whether anything may be drawn over the region.
+    pub(super) is_overlaid: bool,
     pub(super) is_under_text: bool,
 }
 

@@ -2,6 +2,7 @@
 //! uncertainty can suppress a warning, but not cause one.
 
 mod color_range;
+mod conflicts;
 mod coverage;
 mod display_list;
 #[cfg(test)]
@@ -15,7 +16,7 @@ use shaders::pose::UnitPose;
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use self::color_range::ColorRange;
-use self::display_list::{DisplayList, Paint};
+use self::display_list::{DisplayList, Paint, Surroundings};
 use super::slips::Known;
 use super::visibility::text_edges;
 use crate::composition::time::MediaTime;
@@ -76,6 +77,8 @@ pub(crate) struct Survey<'a> {
     /// By element index.
     candidates: BTreeMap<usize, Candidate>,
     observed: BTreeSet<u64>,
+    /// The indices of the checked texts that are white by default.
+    uncolored: BTreeSet<usize>,
 }
 
 impl<'a> Survey<'a> {
@@ -104,9 +107,18 @@ impl<'a> Survey<'a> {
                     .all(|frames| frames.end <= first || frames.start > last);
                 is_certain.then_some((element.index, candidate))
             });
+        let candidates = BTreeMap::from_iter(candidates);
+        let composition = &timeline.composition;
+        let is_uncolored = |index: &usize| {
+            let element = &composition.elements[*index];
+            !composition.is_hosted()
+                && may_turn_black(composition, element)
+                && matches!(&element.kind, ElementKind::Text(text) if text.style.text_color != Rgba::BLACK)
+        };
         Self {
             timeline,
-            candidates: candidates.collect(),
+            uncolored: candidates.keys().copied().filter(is_uncolored).collect(),
+            candidates,
             observed: BTreeSet::new(),
         }
     }
@@ -146,6 +158,7 @@ impl<'a> Survey<'a> {
     /// Drops a text that no frame shows.
     pub(crate) fn skip(&mut self, element: &Element) {
         self.candidates.remove(&element.index);
+        self.uncolored.remove(&element.index);
     }
 
     /// `budget` limits the elements times frames that are evaluated. Texts beyond it are not reported.
@@ -156,7 +169,10 @@ impl<'a> Survey<'a> {
     ) -> Vec<Warning> {
         let timeline = self.timeline;
         let mut frames_left = budget / super::slips::frame_cost(timeline);
-        let mut warnings = Vec::new();
+        let failures = conflicts::failures(timeline, &self.uncolored, frames_left);
+        self.candidates
+            .retain(|index, _| !failures.contains_key(index));
+        let mut warnings = Vec::from_iter(failures.into_values());
         while let Some((&index, candidate)) = self.candidates.first_key_value() {
             let mut frames = candidate.frames.into_iter();
             match frames.find(|frame| !self.observed.contains(frame)) {
@@ -243,43 +259,73 @@ fn is_plain_text(element: &Element) -> bool {
         && text.style.word_animation.is_none()
 }
 
-/// `None`: the text is out of view, or in the middle of an animation.
-fn verdict(
-    timeline: &Timeline,
-    list: &DisplayList<'_>,
+/// A text in one frame.
+struct Sample<'a> {
+    style: &'a TextStyle,
+    surroundings: Surroundings,
+    /// What is behind its letters, with its own background.
+    background: ColorRange,
+}
+
+impl<'a> Sample<'a> {
+    /// `None`: the text is out of view, or in the middle of an animation.
+    fn of(
+        timeline: &'a Timeline,
+        list: &DisplayList<'a>,
+        position: usize,
+        at: MediaTime,
+    ) -> Option<Self> {
+        let item = &list.items[position];
+        let layer = item.layer;
+        let element = item.element?;
+        let is_settled = matches!(item.paint, Paint::Text)
+            && layer.opacity >= element.visual()?.opacity
+            && layer.splits.is_empty()
+            && layer.units.iter().all(|pose| *pose == UnitPose::REST);
+        let text = timeline.written(element, at).filter(|_| is_settled)?;
+        let style = text.style;
+        let mut region = text_edges(text, layer.size);
+        if style.marquee.is_some() {
+            // A pixel inside its box, which often has the same edges as its background.
+            region = [1.0, region[1], layer.size.0 - 1.0, region[3]];
+        }
+        let surroundings = list.surroundings(position, region)?;
+        let mut background = surroundings.background;
+        if style.background {
+            let filled = background.under(style.background_color.unwrap_or(Rgba::BLACK));
+            background = background.mixed(filled, style.background_opacity);
+        }
+        Some(Self {
+            style,
+            surroundings,
+            background,
+        })
+    }
+}
+
+/// `None`: there is no [`Sample`], or a transition is below it.
+fn verdict<'a>(
+    timeline: &'a Timeline,
+    list: &DisplayList<'a>,
     position: usize,
     at: MediaTime,
 ) -> Option<Verdict> {
     let item = &list.items[position];
-    let layer = item.layer;
-    let element = item.element?;
-    let is_settled = matches!(item.paint, Paint::Text)
-        && layer.opacity >= element.visual()?.opacity
-        && layer.splits.is_empty()
-        && layer.units.iter().all(|pose| *pose == UnitPose::REST);
-    let text = timeline.written(element, at).filter(|_| is_settled)?;
-    let style = text.style;
-    let mut region = text_edges(text, layer.size);
-    if style.marquee.is_some() {
-        // A pixel inside its box, which often has the same edges as its background.
-        region = [1.0, region[1], layer.size.0 - 1.0, region[3]];
-    }
-    let surroundings = list.surroundings(position, region)?;
+    let Sample {
+        style,
+        surroundings,
+        background,
+    } = Sample::of(timeline, list, position, at)?;
     // It is probably the other text's shadow or backdrop.
     if surroundings.is_under_text {
         return Some(Verdict::Acceptable);
-    }
-    let mut background = surroundings.background;
-    if style.background {
-        let filled = background.under(style.background_color.unwrap_or(Rgba::BLACK));
-        background = background.mixed(filled, style.background_opacity);
     }
     let colors = letter_colors(style);
     let is_of_text_color = colors.contains(&style.text_color)
         && background.best_contrast(style.text_color) < MIN_CONTRAST;
     let worst = colors
         .into_iter()
-        .filter(|color| f64::from(color.a) / 255.0 * layer.opacity > DIMMED)
+        .filter(|color| f64::from(color.a) / 255.0 * item.layer.opacity > DIMMED)
         .map(|color| Finding {
             color,
             background,
