@@ -9,11 +9,17 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use framelane_model::capability::SpeechUse;
 use framelane_model::template::Missing;
+use framelane_model::timeline::AppliedCorrection;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};
 use super::includes;
 use super::values::{Loaded, ValueFlags, add_warnings, blame, locate_warnings};
+
+/// The path, unless that is the composition's, and the message.
+pub(super) fn describe_correction(correction: &AppliedCorrection) -> String {
+    describe(&json!({"path": correction.path, "message": correction.message}))
+}
 
 pub(super) fn run(
     file: &Path,
@@ -62,6 +68,22 @@ pub(super) fn run(
             includes::name_in_warnings(&mut preview, &included);
             for warning in preview["warnings"].as_array().into_iter().flatten() {
                 errln!("warning: {}", describe(warning));
+            }
+            // A server of version 0.2.0 sends none.
+            let mut corrections: Vec<AppliedCorrection> =
+                serde_json::from_value(preview["corrections"].take()).unwrap_or_default();
+            if let Some(expanded) = &expanded {
+                corrections = expanded.locate_corrections(corrections);
+            }
+            for mut correction in corrections {
+                included.locate(&mut correction.path, &mut correction.message);
+                let line = describe_correction(&correction);
+                // An empty standard error means that there is no warning.
+                if super::render::is_stdout(output) {
+                    errln!("corrected: {line}");
+                } else {
+                    outln!("corrected: {line}");
+                }
             }
             let image = preview["image"].as_str();
             let image = STANDARD.decode(image.context("the response has no image")?)?;

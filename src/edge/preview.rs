@@ -37,7 +37,7 @@ use crate::openapi::errors;
 use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
-use crate::timeline::FrameLayout;
+use crate::timeline::{AppliedCorrection, FrameLayout};
 use framelane_model::capability::Capability;
 use framelane_model::preview::{PreviewError, PreviewRequest};
 
@@ -77,6 +77,8 @@ pub(crate) struct ImageBody {
     frame_digests: Vec<String>,
     /// All warnings, those of validation included.
     warnings: Vec<WarningBody>,
+    /// What was changed without being asked for, such as a font size, a `fit` or the end of a held clip.
+    corrections: Vec<AppliedCorrection>,
     /// With `layout: true`: element times, and the boxes of the first frame.
     #[serde(skip_serializing_if = "Option::is_none")]
     layout: Option<FrameLayout>,
@@ -100,7 +102,7 @@ pub(crate) enum JsonResult {
 /// A `window` bounds a `contact_sheet`. Without any option, it starts a render of that range instead,
 /// under the quotas and limits of a render.
 ///
-/// With `Accept: application/json`, the response is JSON with the image and the full
+/// With `Accept: application/json`, the response is JSON with the image, the corrections and the full
 /// warnings. With `dry_run: true`, nothing is rendered and the response is the validation result as
 /// JSON.
 #[utoipa::path(
@@ -275,6 +277,7 @@ pub(super) async fn respond(
             content_type: kind,
             frame_digests: drawn.digests.clone(),
             warnings: merged_warnings(&validated, &drawn.warnings),
+            corrections: expanded.locate_corrections(drawn.corrections),
             layout: drawn.layout,
         };
         JsonResponse(JsonResult::Image(body)).into_response()

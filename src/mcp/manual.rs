@@ -32,6 +32,10 @@ fn sections() -> BTreeMap<String, &'static str> {
             "projects".to_owned(),
             include_str!("../../docs/projects.md"),
         ),
+        (
+            "corrections".to_owned(),
+            include_str!("../../docs/corrections.md"),
+        ),
         ("exports".to_owned(), include_str!("../../docs/exports.md")),
         ("outputs".to_owned(), include_str!("../../docs/outputs.md")),
         ("speech".to_owned(), include_str!("../../docs/speech.md")),

@@ -51,8 +51,11 @@ pub(crate) async fn project(
     if is_render {
         return Ok(text(pick(&preview, &STATE)));
     }
-    let result =
+    let mut result =
         json!({"duration": preview["layout"]["duration"], "warnings": preview["warnings"]});
+    if !preview["corrections"][0].is_null() {
+        result["corrections"] = preview["corrections"].clone();
+    }
     if !wants_image {
         return Ok(text(result));
     }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, SourceUse, Warning};
 use crate::plan::Placeholder;
-use crate::timeline::FrameLayout;
+use crate::timeline::{AppliedCorrection, FrameLayout};
 
 /// Previews of one workspace in progress on a node, downloads included.
 pub const PREVIEWS_PER_WORKSPACE: usize = 16;
@@ -62,6 +62,8 @@ pub struct Preview {
     pub digests: Vec<String>,
     /// Beyond those that validation gave.
     pub warnings: Vec<Warning>,
+    /// What was changed without being asked for.
+    pub corrections: Vec<AppliedCorrection>,
     /// That of the first frame, on request.
     pub layout: Option<FrameLayout>,
 }

@@ -118,6 +118,9 @@ enum Finding {
     Drawn {
         digests: Vec<String>,
         warnings: Vec<Warning>,
+        /// A node of version 0.2.0 sends none.
+        #[serde(default)]
+        corrections: Vec<crate::timeline::AppliedCorrection>,
         layout: Option<crate::timeline::FrameLayout>,
     },
     Busy,
@@ -139,6 +142,7 @@ impl Answer {
                 let finding = Finding::Drawn {
                     digests: preview.digests,
                     warnings: preview.warnings,
+                    corrections: preview.corrections,
                     layout: preview.layout,
                 };
                 (finding, preview.bytes)
@@ -156,8 +160,10 @@ impl Answer {
             Finding::Drawn {
                 digests,
                 warnings,
+                corrections,
                 layout,
             } => Ok(Preview {
+                corrections,
                 layout,
                 bytes: answer.picture,
                 digests,
@@ -247,10 +253,28 @@ mod tests {
     }
 
     #[test]
+    fn an_answer_of_version_0_2_has_no_corrections() {
+        let answer = Answer {
+            finding: r#"{"Drawn":{"digests":["ab"],"warnings":[],"layout":null}}"#.to_owned(),
+            picture: vec![1],
+        };
+        let preview = Answer::decode(&codec::encode(&answer).unwrap()).unwrap();
+        assert_eq!(preview.digests, ["ab"]);
+        assert_eq!(preview.corrections, []);
+    }
+
+    #[test]
     fn answers_arrive_as_they_were_sent() {
         let preview = Preview {
             bytes: vec![1, 2, 3],
             layout: None,
+            corrections: vec![crate::timeline::AppliedCorrection {
+                path: "elements[0]".to_owned(),
+                used_at: None,
+                field: "font_size".to_owned(),
+                value: 41.5.into(),
+                message: String::new(),
+            }],
             digests: vec!["ab".to_owned()],
             warnings: vec![Warning {
                 path: "elements[0]".to_owned(),
@@ -265,6 +289,7 @@ mod tests {
         assert_eq!(arrived.bytes, preview.bytes);
         assert_eq!(arrived.digests, preview.digests);
         assert_eq!(arrived.warnings, preview.warnings);
+        assert_eq!(arrived.corrections, preview.corrections);
         assert!(matches!(
             passed(Err(PreviewError::Busy)),
             Err(PreviewError::Busy)

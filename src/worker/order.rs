@@ -290,6 +290,8 @@ pub enum Made {
         digests: Vec<String>,
         /// Beyond those that validation gave.
         warnings: Vec<Warning>,
+        /// With the first frame: what was changed without being asked for.
+        corrections: Vec<crate::timeline::AppliedCorrection>,
         /// That of the first frame, on request.
         layout: Option<crate::timeline::FrameLayout>,
     },

@@ -21,7 +21,7 @@ use crate::output::{Container, Holds};
 use crate::render::rgba_frame;
 use crate::render::text::{Drawing, TextEngine};
 use crate::scene::Rect;
-use crate::timeline::Timeline;
+use crate::timeline::{Timeline, applied_corrections};
 
 /// Quality of a picture as JPEG.
 const QUALITY: u8 = 85;
@@ -68,7 +68,7 @@ pub(super) fn preview(
         run,
     )?;
     if let Some(late) = late {
-        let decision = late::decide(tools, late, &probed, run)?;
+        let decision = late::decide(tools, late, &mut probed, run)?;
         let limits = late::limits(
             order.max_duration,
             tools.settings().pixels,
@@ -91,6 +91,7 @@ pub(super) fn preview(
     // Only a proof stands for its render. Any other preview needs to fit the limits just at its own size.
     let reduced = (drawn_scale < output_scale && !order.is_proof).then(|| probed.clone());
     probed.composition.render_scale = output_scale;
+    let request = probed.composition.clone();
     let mut known = resolve(tools, probed, &order.placeholders, limits, run).or_else(|error| {
         resolve(
             tools,
@@ -101,6 +102,7 @@ pub(super) fn preview(
         )
     })?;
     known.timeline.composition.render_scale = drawn_scale;
+    let mut corrections = applied_corrections(&request, &known.timeline);
     if let Some(late) = late {
         late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
         known.warnings.extend(late.dropped_frames(&known.timeline));
@@ -163,6 +165,7 @@ pub(super) fn preview(
             file: file?,
             digests: digests.map_err(|_| failure::engine("failed to compute frame digests"))?,
             warnings: std::mem::take(&mut warnings),
+            corrections: std::mem::take(&mut corrections),
             layout: (order.with_layout && index == 0)
                 .then(|| timeline.frame_layout(FrameIndex(number))),
         })?;

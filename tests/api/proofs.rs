@@ -1,10 +1,73 @@
-//! The rows of a batch's dry run, and the validation of `proof`.
+//! The rows of a batch's dry run, the validation of `proof`, and the corrections of a preview.
 
+use framelane::composition::LateRequest;
+use framelane::edge::Previewer;
+use framelane::timeline::AppliedCorrection;
+use framelane::worker::host::{Preview, PreviewError, PreviewRequest};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use serde_json::json;
 
 use super::batches::post_csv;
 use super::projects::{assert_has, project, template};
 use super::world::World;
+
+/// The only canvas width that [`FakePreviews`] draws.
+const DRAWN_WIDTH: u32 = 346;
+
+/// Corrects each element of a composition with the [`DRAWN_WIDTH`]. For any other, no node draws.
+pub(crate) struct FakePreviews;
+
+impl Previewer for FakePreviews {
+    fn draw(
+        &self,
+        request: PreviewRequest,
+        _: Option<LateRequest>,
+    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
+        let elements = request.composition.elements.iter();
+        let corrections = elements.map(|element| AppliedCorrection {
+            path: element.path().to_owned(),
+            used_at: None,
+            field: "font_size".to_owned(),
+            value: 41.5.into(),
+            message: "smaller".to_owned(),
+        });
+        let preview = Preview {
+            bytes: Vec::new(),
+            digests: Vec::new(),
+            warnings: Vec::new(),
+            corrections: corrections.collect(),
+            layout: None,
+        };
+        let drawn = (request.composition.width == DRAWN_WIDTH).then_some(preview);
+        std::future::ready(drawn.ok_or(PreviewError::Unavailable)).boxed()
+    }
+}
+
+#[tokio::test]
+async fn corrections_have_the_paths_of_the_template() {
+    let world = World::new();
+    let text = json!({"type": "text", "text": "a", "duration": 1});
+    let body = json!({"proof": true, "width": DRAWN_WIDTH, "height": 200,
+        "define": {"title": text},
+        "elements": [
+            {"repeat": {"over": "range(3)", "as": "n"}, "type": "text", "text": "a", "time": "{{n}}", "duration": 1},
+            {"use": "title"}]});
+    let preview = world.post("/v1/preview", &body).await.json();
+    assert_eq!(
+        preview["corrections"],
+        json!([
+            {"path": "elements[0]", "field": "font_size", "value": 41.5, "message": "smaller"},
+            {"path": "define.title", "used_at": "elements[1]", "field": "font_size", "value": 41.5, "message": "smaller"},
+        ]),
+        "{preview}"
+    );
+    let schema = &world.document()["components"]["schemas"]["Correction"];
+    assert_eq!(
+        schema["required"],
+        json!(["path", "field", "value", "message"])
+    );
+}
 
 #[tokio::test]
 async fn a_dry_run_returns_the_parsed_rows_on_request() {

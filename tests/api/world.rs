@@ -16,17 +16,16 @@ use bytes::Bytes;
 use cluster::command::Command;
 use cluster::coordinator::ChangeError;
 use cluster::model::{JobId, LogTime, NodeId, RanTime};
-use framelane::composition::{Dialect, LateRequest, Limits};
+use framelane::composition::{Dialect, Limits};
 use framelane::edge::{
     Access, ActorBody, Edge, EdgeConfig, EdgeLimits, NodeDetails, NodeHealth, NodeSight,
-    ObservedProgress, Observer, Parts, Previewer, Quota, RaftBody, SigningKey, draw_key,
-    publish_changes, router,
+    ObservedProgress, Observer, Parts, Quota, RaftBody, SigningKey, draw_key, publish_changes,
+    router,
 };
 use framelane::render::text::FontFiles;
 use framelane::store::fetch::Guard;
 use framelane::telemetry::metrics::Exposition;
 use framelane::webhook::Sealer;
-use framelane::worker::host::{Preview, PreviewError, PreviewRequest};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -36,6 +35,7 @@ use tower::ServiceExt;
 
 use super::log::Log;
 use super::memory_store::MemoryStore;
+use super::proofs::FakePreviews;
 use super::work::NODE;
 use super::workbooks::Conversions;
 
@@ -165,7 +165,7 @@ impl World {
         let parts = Parts {
             coordinator: coordinator.clone(),
             observer: observer.clone(),
-            previewer: Arc::new(NoPreviews),
+            previewer: Arc::new(FakePreviews),
             workbooks: conversions.clone(),
             store: store.clone(),
             clock: clock.clone(),
@@ -455,19 +455,6 @@ pub(crate) struct Sights {
     pub(crate) is_leaderless: AtomicBool,
     pub(crate) voters: Mutex<Vec<framelane::edge::MemberBody>>,
     pub(crate) is_node_gone: AtomicBool,
-}
-
-/// No node draws.
-struct NoPreviews;
-
-impl Previewer for NoPreviews {
-    fn draw(
-        &self,
-        _: PreviewRequest,
-        _: Option<LateRequest>,
-    ) -> BoxFuture<'static, Result<Preview, PreviewError>> {
-        async { Err(PreviewError::Unavailable) }.boxed()
-    }
 }
 
 impl Default for Sights {

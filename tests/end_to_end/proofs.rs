@@ -116,6 +116,27 @@ async fn warnings_are_those_of_the_full_size() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_proof_and_a_preview_list_their_corrections() -> Result<()> {
+    let turn = shared_turn().await?;
+    let template = json!({"variables": {"paper": {"type": "color", "default": "white"}}, "background_color": "{{paper}}",
+        "width": 320, "height": 180, "elements": [{"type": "text", "text": "Hi", "duration": 1}]});
+    write(
+        &turn,
+        &template,
+        &json!([{"paper": "navy"}, {"paper": "white"}]),
+    )?;
+    expect(&turn, BATCH, 0, "0 failed, 0 with warnings").await?;
+    let line = r##"elements[0]: text_color is "#000000", because the background is light"##;
+    let page = fs::read_to_string(turn.bench.file("proofs/index.html"))?;
+    let mut cards = page.split("<article id=\"row-").skip(1);
+    assert!(cards.all(|card| card.contains(line) == card.starts_with('2')) && page.contains(line));
+    let preview = "preview template.json --at 0,0.5 -o -";
+    let printed = expect(&turn, preview, 0, "").await?;
+    assert_eq!(printed, format!("corrected: {line}\n"));
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_proof_has_its_rows_frame_and_values() -> Result<()> {
     let turn = shared_turn().await?;
     let scenes = ["#f00", "{{color}}", "#00f"].map(|color| {

@@ -1,10 +1,13 @@
 //! The result of an expansion, which restates what is found in it in terms of the template and its values.
 
+use std::collections::BTreeSet;
+
 use super::UnfilledFields;
 use super::expand::Filled;
 use super::links::Notes;
 use super::origins::{Origin, Origins};
 use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
+use crate::timeline::AppliedCorrection;
 
 /// A composition made from a template.
 #[derive(Debug)]
@@ -119,6 +122,26 @@ impl Expanded {
             warning.path = path;
         }
         warnings
+    }
+
+    /// Gives corrections the template's paths. Equal ones of the copies of an element are listed once.
+    pub fn locate_corrections(
+        &self,
+        mut corrections: Vec<AppliedCorrection>,
+    ) -> Vec<AppliedCorrection> {
+        let mut listed = BTreeSet::new();
+        corrections.retain_mut(|correction| {
+            correction.used_at = self.used_at(&correction.path);
+            correction.path = self.origin(&correction.path).0;
+            let AppliedCorrection {
+                path,
+                used_at,
+                message,
+                ..
+            } = correction.clone();
+            listed.insert((path, used_at, message))
+        });
+        corrections
     }
 
     /// Restates violations of the composition in terms of the template and its values.

@@ -195,6 +195,7 @@ impl Previews {
         let _first = ticket.first_in_line().await;
         let (mut file, mut digests, mut warnings) = (PathBuf::new(), Vec::new(), Vec::new());
         let (mut time_left, mut layout) = (LIMIT, None);
+        let mut corrections = Vec::new();
         while order.frames_done < order.at.len() {
             for output in self
                 .turn(&workspace, &order, late.as_ref(), &dirs, &mut time_left)
@@ -204,6 +205,7 @@ impl Previews {
                     file: latest,
                     digests: digest,
                     warnings: mut found,
+                    corrections: applied,
                     layout: first,
                 }) = order::decode(&output)
                 else {
@@ -211,6 +213,9 @@ impl Previews {
                         failure::engine("unexpected worker output: expected a preview").into(),
                     );
                 };
+                if order.frames_done == 0 {
+                    corrections = applied;
+                }
                 order.frames_done += 1;
                 file = latest;
                 layout = layout.or(first);
@@ -220,7 +225,7 @@ impl Previews {
             }
         }
         self.speech(&workspace)
-            .keep_regions(&dirs, &order.sources)
+            .keep_detected(&dirs, &order.sources)
             .await;
         accept::digests(&digests, order.at.len() as u64)?;
         let taken = tokio::task::spawn_blocking(move || {
@@ -233,6 +238,7 @@ impl Previews {
             bytes: accept::read(&taken).await?,
             digests,
             warnings,
+            corrections,
             layout,
         })
     }

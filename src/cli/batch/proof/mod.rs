@@ -12,6 +12,7 @@ use std::{fs, io};
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use framelane_model::timeline::AppliedCorrection;
 use futures::StreamExt as _;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -41,6 +42,7 @@ struct Proof {
     duration: Option<f64>,
     /// The errors of a failed row, or else its warnings.
     problems: Vec<Problem>,
+    corrections: Vec<AppliedCorrection>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -73,6 +75,7 @@ impl Proof {
                 message,
                 fails: false,
             }],
+            corrections: Vec::new(),
         }
     }
 
@@ -237,6 +240,7 @@ async fn draw(api: &Api, input: &Input, uploads: &Uploads, index: usize) -> anyh
             index,
             duration: None,
             problems,
+            corrections: Vec::new(),
         }
         .into());
     }
@@ -266,6 +270,8 @@ async fn draw(api: &Api, input: &Input, uploads: &Uploads, index: usize) -> anyh
             index,
             duration: Some(duration),
             problems: serde_json::from_value(preview["warnings"].take())?,
+            // A server of version 0.2.0 sends none.
+            corrections: serde_json::from_value(preview["corrections"].take()).unwrap_or_default(),
         },
         jpeg: Some(jpeg),
     })
@@ -288,6 +294,7 @@ fn rejected(index: usize, error: anyhow::Error) -> anyhow::Result<Proof> {
         index,
         duration: None,
         problems,
+        corrections: Vec::new(),
     })
 }
 

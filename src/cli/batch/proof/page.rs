@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::rank::ranked;
 use super::{Problem, Proof, Severity, frame_name, row_count};
 use crate::cli::batch::input::Input;
+use crate::cli::preview::describe_correction;
 
 const MAX_CARDS: usize = 100;
 /// Of one cell or message.
@@ -99,10 +100,11 @@ impl Page<'_> {
                 extreme.size
             );
         }
+        let corrections = corrections(proof);
         let cells = self.cells(proof.index);
         Ok(format!(
             "<article id=\"row-{row}\">{frame}<div><h2>Row {row} <bdi class=\"muted\">{name}</bdi></h2>\
-             {findings}{cells}</div></article>\n"
+             {findings}{corrections}{cells}</div></article>\n"
         ))
     }
 
@@ -130,6 +132,21 @@ impl Page<'_> {
         };
         format!("<details><summary class=\"muted\">{label}</summary><dl>{list}</dl></details>")
     }
+}
+
+/// The list on a card, if the row has any.
+fn corrections(proof: &Proof) -> String {
+    if proof.corrections.is_empty() {
+        return String::new();
+    }
+    let mut lines = String::new();
+    for correction in &proof.corrections {
+        lines += &format!("<p>{}</p>", text(&describe_correction(correction)));
+    }
+    format!(
+        "<details><summary class=\"muted\">Corrections: {}</summary>{lines}</details>",
+        proof.corrections.len()
+    )
 }
 
 /// The most severe first.

@@ -73,6 +73,7 @@ mod tests {
                 index,
                 duration: Some(1.0),
                 problems: problems.collect(),
+                corrections: Vec::new(),
             }
         };
         let proofs: Vec<_> = (0..1000).map(proof).collect();

@@ -1,26 +1,43 @@
 //! Right results that only the layout reveals. The checks name a [`Correction`] with their warning, and the composition is
 //! resolved and checked again with it. A composition without such a warning is resolved once.
 
+mod applied;
+#[cfg(test)]
+mod applied_tests;
+mod intended;
+#[cfg(test)]
+mod law_tests;
 mod shrinking;
 #[cfg(test)]
 pub(super) mod tests;
+mod uncovering;
+
+use std::cell::LazyCell;
+use std::ops::Deref;
 
 use serde::{Deserialize, Serialize};
 use shaders::catalogue::MaskMode;
 
+pub use self::applied::{AppliedCorrection, applied_corrections};
 use super::checking::slips::{Known, RENDER_BUDGET};
+use super::checking::stacking::Stacking;
 use super::checking::{contrast, cropping};
+use super::resolving::covers;
 use super::{MediaInfo, ResolveError, Resolved, Source, TextMeasure, Timeline};
 use crate::composition::flex::Overflow;
-use crate::composition::{Composition, Element, ElementKind, Fit, Limits, Rgba, Size, Warning};
+use crate::composition::{
+    Composition, Element, ElementKind, Fit, Length, Limits, Rgba, Size, Warning,
+};
 use crate::speech::Speech;
 
 /// One correction can reveal the need for another, as in nested boxes. What is left after this many keeps its warning.
 const ROUNDS: usize = 5;
 /// The longer side of a canvas that takes the shape of a video, at most, in pixels.
 pub(crate) const MAX_CANVAS_SIDE: u32 = 1280;
+/// The largest padding of a text's background, in pixels.
+const MAX_PADDING: f64 = 16384.0;
 
-/// A change to a field that the request leaves to its default, or to a font size. Numbers are element indices.
+/// A change to a field that the request leaves to its default, or to a text's size. Numbers are element indices.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Correction {
     /// For `source_cropped`, if the video is the only visual element.
@@ -37,9 +54,57 @@ pub(crate) enum Correction {
     LuminanceMask(usize),
     /// For `text_off_canvas`.
     FontScale { element: usize, scale: f64 },
+    /// For a background that would recede from footage as its text shrinks. In pixels.
+    Padding { element: usize, x: f64, y: f64 },
+    /// Only a record: the smallest font size of the caption pages that were shrunk in the timeline.
+    PageSize { element: usize, font_size: f64 },
 }
 
 impl Correction {
+    /// `None`: it changes the composition's own fields.
+    fn element(self) -> Option<usize> {
+        match self {
+            Self::Canvas { .. } => None,
+            Self::Contain(element)
+            | Self::Cover(element)
+            | Self::VisibleOverflow(element)
+            | Self::BlackText(element)
+            | Self::LuminanceMask(element)
+            | Self::FontScale { element, .. }
+            | Self::Padding { element, .. }
+            | Self::PageSize { element, .. } => Some(element),
+        }
+    }
+
+    /// Whether it could show footage that a cover hides. Most corrections need no `stacking`.
+    fn may_reveal<'a>(
+        self,
+        timeline: &Timeline,
+        stacking: &impl Deref<Target = Stacking<'a>>,
+    ) -> bool {
+        let elements = &timeline.composition.elements;
+        match self {
+            // It reframes the image.
+            Self::Cover(image) => covers::is_covered(stacking, &elements[image]),
+            // It shows more of the footage in the box.
+            Self::VisibleOverflow(parent) => {
+                // The descendants of a box follow it.
+                let later = elements[parent + 1..].iter();
+                let mut descendants = later.take_while(|one| one.common().parent >= Some(parent));
+                descendants.any(|one| one.is_footage() && covers::is_covered(stacking, one))
+            }
+            // It makes the element transparent where the mask is dark.
+            Self::LuminanceMask(masked) => covers::is_over_footage(stacking, &elements[masked]),
+            // `cropping` and `uncovering` name none that would, and a colour moves nothing.
+            Self::Canvas { .. }
+            | Self::Contain(_)
+            | Self::BlackText(_)
+            | Self::FontScale { .. }
+            | Self::Padding { .. }
+            | Self::PageSize { .. } => false,
+        }
+    }
+
     /// `None`: it does not suit the composition, which a worker's plan could claim.
     pub(crate) fn apply(self, composition: &mut Composition) -> Option<()> {
         let elements = &mut composition.elements;
@@ -76,9 +141,26 @@ impl Correction {
                 }
                 _ => return None,
             },
+            Self::Padding { element, x, y } => match &mut elements.get_mut(element)?.kind {
+                ElementKind::Text(text)
+                    if [x, y].iter().all(|side| (0.0..=MAX_PADDING).contains(side)) =>
+                {
+                    text.style.x_padding = Length::Px(x);
+                    text.style.y_padding = Length::Px(y);
+                }
+                _ => return None,
+            },
+            Self::PageSize { element, .. } => {
+                elements.get(element)?;
+            }
         }
         Some(())
     }
+}
+
+fn drop_revealing(corrections: &mut Vec<Correction>, timeline: &Timeline) {
+    let stacking = LazyCell::new(|| Stacking::of(timeline));
+    corrections.retain(|correction| !correction.may_reveal(timeline, &stacking));
 }
 
 /// Tells whether a correction of another element, or of the canvas, may depend on an element's source.
@@ -174,6 +256,7 @@ impl Resolver<'_> {
         let mut texts = shrinking::Texts::default();
         for _ in 0..ROUNDS {
             let mut added = std::mem::take(&mut checked.named);
+            drop_revealing(&mut added, &checked.timeline);
             if added.is_empty() {
                 // They come last, because the other corrections move the edges that texts cross.
                 added = texts.corrections(self, &checked)?;
@@ -184,7 +267,7 @@ impl Resolver<'_> {
             let corrections = [checked.timeline.corrections, added].concat();
             checked = check(self.resolve(&corrections, |_| {})?);
         }
-        if shrinking::shrink_pages(&mut checked, self.measure) {
+        if shrinking::shrink_pages(self, &mut checked) {
             checked = check((checked.timeline, checked.warnings));
         }
         texts.report(&mut checked);

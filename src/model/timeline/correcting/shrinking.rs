@@ -1,18 +1,17 @@
 //! Searches the font sizes at which long texts stay on the canvas. Boxes, stacks and line breaks all depend on the size,
 //! so each step resolves the composition, for all texts together.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Checked, Correction, Resolver};
+use super::uncovering::{self, Shrunk};
+use super::{Checked, Correction, Resolver, intended};
 use crate::composition::{
-    CaptionsOutput, Composition, Curve, CurveName, Element, ElementKind, Motion, TextFit,
-    TextStyle, Warning, WarningCode,
+    CaptionsOutput, Composition, Element, ElementKind, TextFit, TextStyle, Warning, WarningCode,
 };
-use crate::timeline::checking::text_overflow::{Excess, SAMPLES, TOLERANCE};
+use crate::timeline::checking::text_overflow::{Excess, TOLERANCE};
 use crate::timeline::evaluating::drawn::upright_bounds;
 use crate::timeline::evaluating::{layout, text_units};
-use crate::timeline::resolving::flex::clipping::travels;
-use crate::timeline::{ResolveError, TextMeasure, Timeline};
+use crate::timeline::{ResolveError, Timeline};
 
 /// Steps of the bisection.
 const STEPS: usize = 8;
@@ -59,11 +58,13 @@ struct Search {
 }
 
 impl Search {
-    /// `None`: the text is not to shrink.
+    /// `None`: the text is not to shrink. `frames` are its first and last, or those of its page.
     fn new(
+        request: &Composition,
         timeline: &Timeline,
         element: &Element,
         style: &TextStyle,
+        frames: (u64, u64),
         excess: Excess,
     ) -> Option<Self> {
         let shorter = timeline.canvas().0.min(timeline.canvas().1);
@@ -71,11 +72,14 @@ impl Search {
         let is_upright = transform.b.abs() + transform.c.abs() < 1e-6
             && upright_bounds(transform, [0.0, 0.0, 1.0, 1.0]).is_some();
         let is_fixed = style.text_fit == TextFit::None && element.common().stated.has("text_fit");
+        let em = style.largest_font_size() * transform.d.abs();
         let shrinks = excess.pixels() >= TOLERANCE
             && is_upright
             && !is_fixed
             && style.marquee.is_none()
-            && style.largest_font_size() * transform.d.abs() <= MAX_SIZE * shorter;
+            && em <= MAX_SIZE * shorter
+            && !intended::has_wide_box(request, timeline, element)
+            && !intended::scrolls(timeline, element, frames, excess.at, em);
         shrinks.then(|| Self {
             element: element.index,
             excess,
@@ -129,25 +133,23 @@ fn crossing(checked: &Checked) -> impl Iterator<Item = &Element> {
     elements.filter(move |element| paths.contains(element.path()))
 }
 
-/// The excess of a text without pages. `None`: it moves for half of its time, as credits do.
-fn resting_excess(timeline: &Timeline, element: &Element) -> Option<Excess> {
-    let scrolls = |motion: &Motion| motion.easing == Curve::Named(CurveName::Linear);
-    let may_roll = timeline.lineage(element).any(|part| {
-        travels(part)
-            || timeline.composition.is_grouped(part)
-            || part
-                .visual()
-                .is_some_and(|visual| visual.motion.iter().any(scrolls))
-    });
-    let (excess, resting) = timeline.usual_excess(element, TOLERANCE)?;
-    (!may_roll || 2 * resting > SAMPLES).then_some(excess)
+/// Why a text that was searched may still cross an edge.
+#[derive(Clone, Copy)]
+enum Outcome {
+    TooLong {
+        min_font_size: f64,
+    },
+    /// It keeps its size, because a smaller one would reveal footage.
+    Covering,
+    /// It is shrunk, but its background keeps its size.
+    Padded,
 }
 
 /// The texts without pages that were searched, by element index.
 #[derive(Default)]
 pub(super) struct Texts {
     searched: BTreeSet<usize>,
-    too_long: BTreeSet<usize>,
+    outcomes: BTreeMap<usize, Outcome>,
 }
 
 impl Texts {
@@ -158,13 +160,16 @@ impl Texts {
         checked: &Checked,
     ) -> Result<Vec<Correction>, ResolveError> {
         let timeline = &checked.timeline;
+        let request = &resolver.composition;
         let mut searches: Vec<Search> = crossing(checked)
             .filter(|element| timeline.captions_of(element.index).is_empty())
             .filter(|element| self.searched.insert(element.index))
             .filter_map(|element| {
                 // Before `text_fit` has changed it.
-                let style = style_of(&resolver.composition.elements[element.index])?;
-                Search::new(timeline, element, style, resting_excess(timeline, element)?)
+                let style = style_of(&request.elements[element.index])?;
+                let frames = timeline.frames_of_element(element)?;
+                let (excess, _) = timeline.usual_excess(element, TOLERANCE)?;
+                Search::new(request, timeline, element, style, frames, excess)
             })
             .collect();
         let probe = |searches: &[Search], change: &dyn Fn(&Search, &mut TextStyle)| {
@@ -186,7 +191,10 @@ impl Texts {
         if !searches.is_empty() {
             let smallest = probe(&searches, &|search, style| scale_font(style, search.low))?;
             let too_long = searches.extract_if(.., |search| !search.is_within(&smallest));
-            self.too_long.extend(too_long.map(|search| search.element));
+            self.outcomes.extend(too_long.filter_map(|search| {
+                let min_font_size = style_of(&request.elements[search.element])?.min_font_size;
+                Some((search.element, Outcome::TooLong { min_font_size }))
+            }));
         }
         if searches.is_empty() {
             return Ok(Vec::new());
@@ -199,30 +207,62 @@ impl Texts {
                 search.step(&halved);
             }
         }
-        let correction = |search: Search| Correction::FontScale {
+        let texts = Vec::from_iter(searches.into_iter().map(|search| Shrunk {
             element: search.element,
             scale: search.low,
-        };
-        Ok(searches.into_iter().map(correction).collect())
+            excess: search.excess,
+        }));
+        let corrections = uncovering::corrections(resolver, timeline, &texts)?;
+        self.outcomes
+            .extend(texts.iter().map(|text| (text.element, Outcome::Covering)));
+        // A padding follows the scale of its text.
+        for correction in &corrections {
+            match *correction {
+                Correction::FontScale { element, .. } => self.outcomes.remove(&element),
+                Correction::Padding { element, .. } => {
+                    self.outcomes.insert(element, Outcome::Padded)
+                }
+                _ => None,
+            };
+        }
+        Ok(corrections)
     }
 
-    /// Replaces the warnings of the texts that no size fits.
+    /// Fails the texts that cannot shrink enough, and accepts the backgrounds that were padded up to an edge.
     pub(super) fn report(&self, checked: &mut Checked) {
-        for index in &self.too_long {
-            let element = &checked.timeline.composition.elements[*index];
-            let warning = checked.layout_warnings.iter_mut().find(|warning| {
-                warning.path == element.path()
-                    && warning.code == WarningCode::TextOffCanvas.as_str()
-            });
-            if let (Some(warning), Some(style)) = (warning, style_of(element)) {
-                let message = format!(
-                    "the text is too long for the canvas even at its min_font_size of {} px; shorten it, let it wrap within \
-                     the canvas, or lower min_font_size",
-                    style.min_font_size
-                );
-                *warning = Warning::of(element.path(), WarningCode::TextTooLong, message);
-            }
-        }
+        let timeline = &checked.timeline;
+        let elements = &timeline.composition.elements;
+        let outcomes = self.outcomes.iter().map(|(index, outcome)| {
+            let element = &elements[*index];
+            (element.path(), (element, *outcome))
+        });
+        let outcomes = BTreeMap::from_iter(outcomes);
+        // What covers a stand-in need not cover its source.
+        let is_probed = elements.iter().all(|one| {
+            !(one.is_visible() && one.is_footage()) || timeline.probed_source(one).is_some()
+        });
+        checked.layout_warnings.retain_mut(|warning| {
+            let Some(&(element, outcome)) = outcomes
+                .get(warning.path.as_str())
+                .filter(|_| warning.code == WarningCode::TextOffCanvas.as_str())
+            else {
+                return true;
+            };
+            let is_cut = || uncovering::has_cut_letters(timeline, element) == Some(true);
+            let message = match outcome {
+                Outcome::TooLong { min_font_size } => format!(
+                    "the text is too long for the canvas even at its min_font_size of {min_font_size} px; shorten it, let it \
+                     wrap within the canvas, or lower min_font_size"
+                ),
+                Outcome::Covering if is_probed && is_cut() => "the text is too long for the canvas, and does not shrink \
+                    because that would reveal footage; shorten it, or give it a size and \"text_fit\": \"shrink\""
+                    .to_owned(),
+                Outcome::Covering => return true,
+                Outcome::Padded => return is_cut(),
+            };
+            *warning = Warning::of(element.path(), WarningCode::TextTooLong, message);
+            true
+        });
     }
 }
 
@@ -241,34 +281,53 @@ fn skip_cues(composition: &mut Composition) {
 }
 
 /// Shrinks each caption page that crosses an edge, down to `min_font_size`. Returns whether there was one.
-pub(super) fn shrink_pages(checked: &mut Checked, measure: &dyn TextMeasure) -> bool {
+pub(super) fn shrink_pages(resolver: &Resolver<'_>, checked: &mut Checked) -> bool {
     let elements = BTreeSet::from_iter(crossing(checked).map(|element| element.index));
     let timeline = &mut checked.timeline;
-    let mut has_changed = false;
+    let mut smallest = BTreeMap::new();
     for page in 0..timeline.captions.len() {
-        if elements.contains(&timeline.captions[page].element) {
-            has_changed |= shrink_page(timeline, page, measure).is_some();
+        let element = timeline.captions[page].element;
+        if elements.contains(&element)
+            && let Some(size) = shrink_page(resolver, timeline, page)
+        {
+            let least = smallest.entry(element).or_insert(size);
+            *least = size.min(*least);
         }
     }
-    if has_changed {
-        timeline.text_boundaries = text_units::boundaries(timeline, measure);
+    if smallest.is_empty() {
+        return false;
     }
-    has_changed
+    timeline.text_boundaries = text_units::boundaries(timeline, resolver.measure);
+    let record = |(element, font_size)| Correction::PageSize { element, font_size };
+    timeline
+        .corrections
+        .extend(smallest.into_iter().map(record));
+    true
 }
 
-/// `None`: the page stays as it is.
-fn shrink_page(timeline: &mut Timeline, page: usize, measure: &dyn TextMeasure) -> Option<()> {
+/// Returns the page's new font size. `None`: it stays as it is.
+fn shrink_page(resolver: &Resolver<'_>, timeline: &mut Timeline, page: usize) -> Option<f64> {
     let caption = &timeline.captions[page];
     let element = &timeline.composition.elements[caption.element];
     let excess = timeline.excess_of_page(element, caption)?;
-    let mut search = Search::new(timeline, element, &caption.style, excess)?;
+    let first = timeline.frame_from(caption.span.0);
+    let last = timeline.frame_from(caption.span.1).saturating_sub(1);
+    let request = &resolver.composition;
+    let mut search = Search::new(
+        request,
+        timeline,
+        element,
+        &caption.style,
+        (first, last),
+        excess,
+    )?;
     let width = layout::text_width(element.visual()?, timeline.canvas_of(element).0);
     let requested = style_of(element)?.font_size;
     let full = caption.clone();
     let set = |timeline: &mut Timeline, mut style: TextStyle, scale: f64| {
         scale_font(&mut style, scale);
         let caption = &mut timeline.captions[page];
-        caption.lines = measure.measure(&style, width);
+        caption.lines = resolver.measure.measure(&style, width);
         caption.style = style;
     };
     set(timeline, one_letter(&full.style), 1.0);
@@ -281,7 +340,8 @@ fn shrink_page(timeline: &mut Timeline, page: usize, measure: &dyn TextMeasure) 
         search.step(timeline);
     }
     set(timeline, full.style, search.low);
+    let font_size = timeline.captions[page].style.font_size;
     let smallest = timeline.text_scales.entry(search.element).or_insert(1.0);
-    *smallest = smallest.min(timeline.captions[page].style.font_size / requested);
-    Some(())
+    *smallest = smallest.min(font_size / requested);
+    Some(font_size)
 }

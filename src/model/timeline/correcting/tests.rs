@@ -121,7 +121,7 @@ fn is_corrected(body: &Value, stated: &Value, code: &str) {
 }
 
 #[track_caller]
-fn stays(body: &Value, codes: &str) {
+pub(super) fn stays(body: &Value, codes: &str) {
     let (timeline, warnings) = rendered(body);
     assert_eq!(
         (&*timeline.corrections, &*warnings),
@@ -169,7 +169,7 @@ fn an_opaque_image_fills_its_mask() {
     stays(&all(&[text(3, &json!({})), portrait]), "");
 }
 
-fn text(letters: usize, fields: &Value) -> Value {
+pub(super) fn text(letters: usize, fields: &Value) -> Value {
     let text = json!({"type": "text", "text": "w".repeat(letters), "font_size": 80, "duration": 2});
     with(text, fields)
 }
@@ -181,7 +181,7 @@ fn font_size(timeline: &Timeline) -> f64 {
     }
 }
 
-fn track(name: &str, keys: &[(f64, i32)]) -> Value {
+pub(super) fn track(name: &str, keys: &[(f64, i32)]) -> Value {
     let keys = Vec::from_iter(
         keys.iter()
             .map(|(time, value)| json!({"time": time, "value": value})),
