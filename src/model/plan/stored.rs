@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 37;
+pub const VERSION: u32 = 38;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,7 +130,7 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                37,
+                38,
                 "d758c4a5458f3b1bf02389e425e38af67512a9ab9075dd6861a07942c505879a"
             ),
             "the format has changed: raise VERSION, and keep this digest"

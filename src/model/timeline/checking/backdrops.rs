@@ -1,24 +1,38 @@
 //! Finds the frames in which a backdrop filter or a blend mode misses what is below it. A redaction fails there.
 
+use std::cell::LazyCell;
+use std::ops::Range;
+
 use shaders::catalogue::{Blend, Mixing, Transition};
 
-use super::footprint::{Footprint, covers_most, encloses, footprints, shared};
-use crate::composition::{Element, ElementKind, Fill, Warning, WarningCode};
+use super::footprint::{Footprint, Frames, covers_most, encloses, overlap, shared, spans, without};
+use super::slipping::Moves;
+use super::stacking::{Kinds, Stacking};
+use crate::composition::{Element, ElementKind, Fill, Visual, Warning, WarningCode};
+use crate::timeline::evaluating::drawn::intersection;
 use crate::timeline::evaluating::motions;
-use crate::timeline::resolving::cuts::{Span, without};
 use crate::timeline::{Passage, Timeline};
 
-/// Whether an element is a backdrop filter without children, a visible fill or an exit motion. Others are frosted glass.
+/// Whether an element is a backdrop filter without children, a visible fill, a border, a shadow or an exit motion. Others are
+/// frosted glass.
 pub(crate) fn is_redaction(timeline: &Timeline, element: &Element) -> bool {
     let is_bare = || match &element.kind {
-        ElementKind::Shape(shape) => matches!(shape.fill, Fill::Solid(color) if color.a == 0),
+        ElementKind::Shape(shape) => {
+            matches!(shape.fill, Fill::Solid(color) if color.a == 0) && shape.half_stroke() == 0.0
+        }
         ElementKind::Scene(scene) => {
             let mut children = timeline.composition.children(Some(element.index));
             scene.background_color.a == 0 && children.next().is_none()
         }
         _ => false,
     };
-    element.has_backdrop() && is_bare() && !element.visual().is_some_and(motions::has_exit)
+    let is_decorated = |visual: &Visual| {
+        let has_border = visual.border_width.pixels(100.0) > 0.0;
+        has_border
+            || visual.shadow_color.is_some_and(|color| color.a > 0)
+            || motions::has_exit(visual)
+    };
+    element.has_backdrop() && is_bare() && !element.visual().is_some_and(is_decorated)
 }
 
 /// Whether a transition may show pixels away from their position.
@@ -47,332 +61,358 @@ fn reads_canvas(element: &Element) -> bool {
             .is_some_and(|visual| motions::blend(visual) != Blend::NONE)
 }
 
-/// A warning for each run of `spans`, with its times in the message too.
-fn warn(element: &Element, code: WarningCode, mut spans: Vec<Span>, message: &str) -> Vec<Warning> {
-    /// More runs are added to the last.
-    const MAX_RUNS: usize = 4;
-    spans.sort_unstable();
-    let mut runs: Vec<Span> = Vec::new();
-    for (start, end) in spans {
-        let is_full = runs.len() == MAX_RUNS;
-        match runs.last_mut() {
-            Some(last) if is_full || start <= last.1 => last.1 = last.1.max(end),
-            _ => runs.push((start, end)),
+pub(crate) fn warnings(timeline: &Timeline) -> Vec<Warning> {
+    if !timeline.composition.elements.iter().any(reads_canvas) {
+        return Vec::new();
+    }
+    let stacking = Stacking::of(timeline);
+    let elements = timeline.composition.elements.iter();
+    let readers = elements.filter(|element| reads_canvas(element));
+    let readers = Vec::from_iter(readers.filter_map(|element| stacking.get(element)));
+    let moves = Moves::new(&stacking);
+    let mut warnings = Vec::new();
+    for upper in &readers {
+        let reader = Reader {
+            stacking: &stacking,
+            timeline,
+            upper,
+            limit: stacking.share_of(readers.len()),
+        };
+        warnings.extend(reader.isolated());
+        if upper.element.has_backdrop() {
+            warnings.extend(reader.uncovered());
+        }
+        if is_redaction(timeline, upper.element) && !timeline.composition.is_hosted() {
+            warnings.extend(reader.slipped(&moves));
         }
     }
-    runs.into_iter()
-        .map(|span| Warning::during(element.path(), code, span, message))
-        .collect()
+    warnings
 }
 
-impl Timeline {
-    pub(crate) fn backdrop_warnings(&self) -> Vec<Warning> {
-        if !self.composition.elements.iter().any(reads_canvas) {
-            return Vec::new();
-        }
-        let mut all = footprints(self);
-        all.sort_by_key(|one| one.element.index);
-        let mut warnings = Vec::new();
-        for upper in all.iter().filter(|one| reads_canvas(one.element)) {
-            let is_below = |other: &&Footprint<'_>| {
-                !other.element.has_backdrop()
-                    && other.meets(upper)
-                    && other.level < upper.level
-                    && !upper.is_part_of(other)
-            };
-            let below: Vec<&Footprint<'_>> = all.iter().filter(is_below).collect();
-            warnings.extend(self.isolated(upper, &below));
-            if upper.element.has_backdrop() {
-                warnings.extend(self.uncovered(upper, &below, &all));
+fn frames_of(passage: &Passage) -> Frames {
+    passage.frames.start..passage.frames.end
+}
+
+/// An element with a backdrop filter or a blend mode.
+struct Reader<'a> {
+    stacking: &'a Stacking<'a>,
+    timeline: &'a Timeline,
+    upper: &'a Footprint<'a>,
+    /// The most elements that it is compared with, of the lowest and of the nearest.
+    limit: usize,
+}
+
+impl<'a> Reader<'a> {
+    /// A warning for each run of `frames`, with its times in the message too.
+    fn warn(&self, code: WarningCode, mut frames: Vec<Frames>, message: &str) -> Vec<Warning> {
+        /// More runs are added to the last.
+        const MAX_RUNS: usize = 4;
+        frames.sort_unstable_by_key(|run| (run.start, run.end));
+        let mut runs: Vec<Frames> = Vec::new();
+        for run in frames {
+            let is_full = runs.len() == MAX_RUNS;
+            match runs.last_mut() {
+                Some(last) if is_full || run.start <= last.end => last.end = last.end.max(run.end),
+                _ => runs.push(run),
             }
         }
-        warnings
+        let time = |frame| self.timeline.time_of(frame);
+        let path = self.upper.element.path();
+        runs.into_iter()
+            .map(|run| Warning::during(path, code, (time(run.start), time(run.end)), message))
+            .collect()
     }
 
-    /// The transitions of an element, with their times.
-    fn passages_of(&self, element: &Element) -> impl Iterator<Item = (&Passage, Span)> {
-        let own = self
-            .passages
-            .iter()
-            .filter(|passage| passage.touches(element.index));
-        own.map(|passage| {
-            (
-                passage,
-                (
-                    self.time_of(passage.frames.start),
-                    self.time_of(passage.frames.end),
-                ),
-            )
+    /// The elements of `kinds` among `ranks` whose boxes it overlaps in a frame of both, from the bottom up.
+    fn meeting(
+        &self,
+        kinds: Kinds,
+        ranks: Range<usize>,
+    ) -> impl DoubleEndedIterator<Item = &'a Footprint<'a>> + use<'a> {
+        let upper = self.upper;
+        let near = self.stacking.near(kinds, upper.bounds, &upper.own, ranks);
+        near.filter(move |other| {
+            intersection(other.bounds, upper.bounds).is_some()
+                && overlap(&other.own, &upper.own)
+                && !upper.is_part_of(other)
         })
     }
 
-    /// Whether an opaque background or footage in `scene` hides all that is below the scene from `upper`.
-    fn is_self_contained(
-        &self,
-        scene: &Element,
-        upper: &Footprint<'_>,
-        below: &[&Footprint<'_>],
-    ) -> bool {
-        let is_inside = |other: &Footprint<'_>| {
-            self.composition
-                .ancestors(other.element)
-                .any(|outer| outer.index == scene.index)
-        };
-        scene
-            .scene()
-            .is_some_and(|scene| scene.background_color.a == u8::MAX)
-            || below.iter().any(|other| {
-                other.is_footage() && encloses(other.bounds, upper.bounds) && is_inside(other)
-            })
+    /// The content whose ink it is over, from the bottom up, unless an opaque scene around it hides that.
+    fn subjects(&self) -> Vec<&'a Footprint<'a>> {
+        let mut scenes = self.stacking.ancestors(self.upper);
+        let home = scenes.find(|scene| self.is_self_contained(scene));
+        let ranks = home.map_or(0, Footprint::rank)..self.upper.rank();
+        let mut below = self
+            .meeting(Kinds::CONTENT, ranks)
+            .filter(|lower| lower.touches(self.upper.bounds));
+        let mut subjects = Vec::from_iter(below.by_ref().take(self.limit));
+        subjects.extend(below.rev().take(self.limit));
+        subjects.sort_by_key(|subject| subject.rank());
+        subjects
     }
 
-    /// Warnings if `upper` is in a scene that is composited without what `upper` is meant to read.
-    fn isolated(&self, upper: &Footprint<'_>, below: &[&Footprint<'_>]) -> Vec<Warning> {
+    /// Whether an opaque background or footage in `scene` hides all that is below the scene from it.
+    fn is_self_contained(&self, scene: &Footprint<'_>) -> bool {
+        let own = scene.element.scene();
+        let mut inside = self.meeting(Kinds::FOOTAGE, scene.rank()..self.upper.rank());
+        own.is_some_and(|scene| scene.background_color.a == u8::MAX)
+            || inside.any(|other| encloses(other.bounds, self.upper.bounds))
+    }
+
+    /// Warnings if it is in a scene that is composited without what it is meant to read.
+    fn isolated(&self) -> Vec<Warning> {
+        let upper = self.upper;
         let is_filter = upper.element.has_backdrop();
-        for scene in self.composition.ancestors(upper.element) {
-            let is_outside = |other: &&Footprint<'_>| self.is_below(other.element, scene);
-            let misses_footage = self.background.is_some()
-                || below
-                    .iter()
-                    .any(|other| other.is_footage() && is_outside(other));
-            let reads_nothing = (is_filter || !below.is_empty()) && below.iter().all(is_outside);
-            if self.is_self_contained(scene, upper, below) || !misses_footage && !reads_nothing {
+        for scene in self.stacking.ancestors(upper) {
+            let has = |kinds, ranks| self.meeting(kinds, ranks).next().is_some();
+            let misses_footage =
+                self.timeline.background.is_some() || has(Kinds::FOOTAGE, 0..scene.rank());
+            let reads_nothing = (is_filter || has(Kinds::DRAWN, 0..scene.rank()))
+                && !has(Kinds::DRAWN, scene.rank()..upper.rank());
+            if self.is_self_contained(scene) || !misses_footage && !reads_nothing {
                 break;
             }
-            let is_plain = scene.scene().is_some_and(|scene| scene.is_plain);
-            let (when, spans) = if is_plain {
-                let spans = self
-                    .passages_of(scene)
-                    .filter_map(|(_, span)| shared(span, upper.drawn));
-                ("during its transitions", spans.collect())
+            let is_plain = scene.element.scene().is_some_and(|scene| scene.is_plain);
+            let (when, frames) = if is_plain {
+                let passages = self.stacking.passages_of(scene.element.index).iter();
+                let frames =
+                    passages.filter_map(|passage| shared(&frames_of(passage), &upper.drawn));
+                ("during its transitions", frames.collect())
             } else {
-                ("because it is not plain", vec![upper.drawn])
+                ("because it is not plain", vec![upper.drawn.clone()])
             };
-            if !spans.is_empty() {
-                if let Some(subject) = self.missed_subject(scene, upper, below) {
-                    let message = format!(
-                        "the redaction does not cover {subject}: it is in {}, which is isolated {when}; move the footage \
-                         into the scene, or the redaction out of it",
-                        scene.path()
-                    );
-                    return warn(
-                        upper.element,
-                        WarningCode::RedactionUncovered,
-                        spans,
-                        &message,
-                    );
-                }
-                let what = if is_filter {
-                    "backdrop filter"
-                } else {
-                    "blend mode"
-                };
-                let code = if is_plain && !is_filter {
-                    WarningCode::TransitionBlendIgnored
-                } else {
-                    WarningCode::FieldWithoutEffect
-                };
-                let message = format!(
-                    "the {what} does not reach what is below {}, which is isolated {when}; move that into the scene, or this \
-                     element out of it",
-                    scene.path()
-                );
-                return warn(upper.element, code, spans, &message);
+            if frames.is_empty() {
+                continue;
             }
+            let path = scene.element.path();
+            if let Some(subject) = self.missed_subject(scene) {
+                let message = format!(
+                    "the redaction does not cover {subject}: it is in {path}, which is isolated {when}; give the footage \
+                     redact instead, or move the redaction out of the scene"
+                );
+                return self.warn(WarningCode::RedactionUncovered, frames, &message);
+            }
+            let what = if is_filter {
+                "backdrop filter"
+            } else {
+                "blend mode"
+            };
+            let code = if is_plain && !is_filter {
+                WarningCode::TransitionBlendIgnored
+            } else {
+                WarningCode::FieldWithoutEffect
+            };
+            let message = format!(
+                "the {what} does not reach what is below {path}, which is isolated {when}; move that into the scene, or this \
+                 element out of it"
+            );
+            return self.warn(code, frames, &message);
         }
         Vec::new()
     }
 
     /// The path of what a redaction misses outside the isolated `scene`, unless it seems meant for something inside.
-    fn missed_subject<'a>(
-        &self,
-        scene: &Element,
-        filter: &Footprint<'_>,
-        below: &[&Footprint<'a>],
-    ) -> Option<&'a str> {
-        let (outside, inside): (Vec<&Footprint<'a>>, Vec<_>) = below
-            .iter()
-            .filter(|other| other.is_content() && other.touches(filter.bounds))
-            .partition(|other| self.is_below(other.element, scene));
-        let is_subject = |other: &&Footprint<'_>| {
+    fn missed_subject(&self, scene: &Footprint<'_>) -> Option<&'a str> {
+        let filter = self.upper;
+        let content = |ranks| {
+            self.meeting(Kinds::CONTENT, ranks)
+                .filter(|other| other.touches(filter.bounds))
+        };
+        let is_subject = |other: &Footprint<'_>| {
             covers_most(other.ink, filter.bounds)
                 || !other.is_footage() && covers_most(filter.bounds, other.ink)
         };
-        if !is_redaction(self, filter.element) || inside.iter().any(is_subject) {
+        if !is_redaction(self.timeline, filter.element)
+            || content(scene.rank()..filter.rank()).any(is_subject)
+        {
             return None;
         }
         let is_neighbour = |other: &Footprint<'_>| {
-            self.passages_of(scene).any(|(passage, _)| {
-                self.lineage(other.element)
+            let mut passages = self.stacking.passages_of(scene.element.index).iter();
+            passages.any(|passage| {
+                self.timeline
+                    .lineage(other.element)
                     .any(|part| passage.touches(part.index))
             })
         };
-        let subject = outside.into_iter().find(|other| !is_neighbour(other));
+        let subject = content(0..scene.rank()).rfind(|other| !is_neighbour(other));
         subject
             .map(|other| other.element.path())
-            .or(self.background.map(|_| "background_image_url"))
+            .or(self.timeline.background.map(|_| "background_image_url"))
     }
 
-    /// The sides that an element or its scenes go through transitions with, and the times of that.
-    fn carriers<'a>(&'a self, element: &'a Element) -> impl Iterator<Item = (usize, Span)> {
-        self.covers
-            .iter()
-            .filter(|cover| {
-                self.lineage(element)
-                    .any(|part| part.index == cover.element)
-            })
-            .map(|cover| {
-                let (start, end) = (cover.frames.start, cover.frames.end);
-                (cover.side, (self.time_of(start), self.time_of(end)))
-            })
+    /// The sides that an element or its scenes go through transitions with, and the frames of that.
+    fn carriers(&self, element: &'a Element) -> impl Iterator<Item = (usize, Frames)> + use<'a> {
+        let timeline = self.timeline;
+        let carried = timeline
+            .lineage(element)
+            .flat_map(|part| timeline.carried.of_element(part.index));
+        carried.map(|cover| (cover.side, cover.frames.start..cover.frames.end))
     }
 
     /// When `filter` is drawn in its place, or in the same side of a transition as `lower`.
-    fn reach(&self, filter: &Footprint<'_>, lower: &Footprint<'_>) -> Vec<Span> {
-        let carriers = Vec::from_iter(self.carriers(filter.element));
-        let mut spans = without(&[filter.drawn], carriers.iter().map(|one| one.1).collect());
+    fn reach(&self, filter: &'a Footprint<'a>, lower: &'a Footprint<'a>) -> Vec<Frames> {
+        let carried = self.carriers(filter.element).map(|(_, frames)| frames);
+        let mut frames = without(std::slice::from_ref(&filter.drawn), carried);
         let has_lower = |side: usize| {
-            self.lineage(lower.element).any(|part| part.index == side)
+            self.timeline
+                .lineage(lower.element)
+                .any(|part| part.index == side)
                 || self.carriers(lower.element).any(|(own, _)| own == side)
         };
-        let together = carriers.into_iter().filter(|(side, _)| has_lower(*side));
-        spans.extend(together.map(|(_, span)| span));
-        spans
+        let together = self
+            .carriers(filter.element)
+            .filter(|(side, _)| has_lower(*side));
+        frames.extend(together.map(|(_, frames)| frames));
+        frames
     }
 
-    /// Whether a transition may move pixels out from under `filter`.
-    fn moves_away(&self, passage: &Passage, filter: &Footprint<'_>) -> bool {
-        let (width, height) = self.canvas();
-        let [left, top, right, bottom] = filter.bounds;
+    /// Whether a transition may move pixels out from under it.
+    fn moves_away(&self, passage: &Passage) -> bool {
+        let (width, height) = self.timeline.canvas();
+        let [left, top, right, bottom] = self.upper.bounds;
         let is_full = [right - left >= width - 1.0, bottom - top >= height - 1.0];
-        self.transition_of(passage)
-            .is_some_and(|transition| match transition.kind.mixing {
-                Some(Mixing::Shift(_, direction)) => {
-                    (0..2).any(|axis| direction[axis] != 0 && !is_full[axis])
-                }
-                _ => displaces(transition.kind) && is_full != [true; 2],
-            })
+        let transition = self.timeline.transition_of(passage);
+        transition.is_some_and(|transition| match transition.kind.mixing {
+            Some(Mixing::Shift(_, direction)) => {
+                (0..2).any(|axis| direction[axis] != 0 && !is_full[axis])
+            }
+            _ => displaces(transition.kind) && is_full != [true; 2],
+        })
     }
 
-    /// The times within `span` at which transitions move `lower` away from `filter`, if `is_tied`, or lift it above that.
-    fn displaced(
-        &self,
-        filter: &Footprint<'_>,
-        lower: &Footprint<'_>,
-        span: Span,
-        is_tied: bool,
-    ) -> Vec<Span> {
-        let Some([branch, filter_branch]) = self.stacked(lower.element, filter.element) else {
+    /// Those of `frames` in which transitions move `lower` away from it, if `is_tied`, or lift `lower` above it.
+    fn displaced(&self, lower: &'a Footprint<'a>, frames: &Frames, is_tied: bool) -> Vec<Frames> {
+        let timeline = self.timeline;
+        let Some([branch, filter_branch]) = timeline.stacked(lower.element, self.upper.element)
+        else {
             return Vec::new();
         };
         let mut exposed = Vec::new();
-        let carried = Vec::from_iter(self.carriers(filter.element));
         // Transitions further out carry the filter along.
-        let own = self
+        let own = timeline
             .lineage(lower.element)
             .take_while(|side| side.index >= branch.index)
-            .map(|side| (side.index, lower.drawn));
+            .map(|side| (side.index, lower.drawn.clone()));
         for (side, during) in own.chain(self.carriers(lower.element)) {
-            for (passage, frames) in self.passages_of(&self.composition.elements[side]) {
-                let is_raised =
-                    side == branch.index && self.order_of(passage) > self.order(filter_branch);
-                let is_carried = carried
-                    .iter()
-                    .any(|(own, time)| passage.touches(*own) && shared(*time, frames).is_some());
-                if !is_carried && (is_raised || is_tied && self.moves_away(passage, filter)) {
-                    exposed.extend(shared(frames, during).and_then(|time| shared(time, span)));
+            for passage in self.stacking.passages_of(side) {
+                let is_raised = side == branch.index
+                    && timeline.order_of(passage) > timeline.order(filter_branch);
+                if is_raised || is_tied && self.moves_away(passage) {
+                    let moved = shared(&frames_of(passage), &during)
+                        .and_then(|moved| shared(&moved, frames));
+                    let carried = self
+                        .carriers(self.upper.element)
+                        .filter(|(own, _)| passage.touches(*own));
+                    exposed.extend(without(moved.as_slice(), carried.map(|(_, frames)| frames)));
                 }
             }
         }
         exposed
     }
 
-    /// Warnings if what is below `filter` outlasts it, or a transition moves that away from it or above it.
-    fn uncovered(
-        &self,
-        filter: &Footprint<'_>,
-        below: &[&Footprint<'_>],
-        all: &[Footprint<'_>],
-    ) -> Vec<Warning> {
+    /// Warnings if what is below a filter outlasts it, or a transition moves that away from it or above it.
+    fn uncovered(&self) -> Vec<Warning> {
         /// Other filters that are considered. It bounds the work for hundreds of them.
         const MAX_STAND_INS: usize = 4;
-        let continues = |(start, end): Span| {
-            start < filter.drawn.0 && filter.drawn.0 <= end
-                || start <= filter.drawn.1 && filter.drawn.1 < end
-        };
-        let stand_ins = all.iter().filter(|other| {
-            other.element.has_backdrop()
-                && encloses(other.bounds, filter.bounds)
-                && continues(other.drawn)
-                && other.element.common().parent == filter.element.common().parent
+        let (timeline, filter) = (self.timeline, self.upper);
+        let stand_ins = LazyCell::new(|| {
+            let drawn = &filter.drawn;
+            let edges = [drawn.start.checked_sub(1), Some(drawn.end)]
+                .into_iter()
+                .flatten();
+            let all = 0..self.stacking.all().len();
+            let continuing = edges.flat_map(|frame| {
+                let near = self.stacking.near(
+                    Kinds::FILTER,
+                    filter.bounds,
+                    &(frame..frame + 1),
+                    all.clone(),
+                );
+                near.filter(move |other| other.drawn.contains(&frame))
+            });
+            let stand_ins = continuing.filter(|other| {
+                encloses(other.bounds, filter.bounds)
+                    && other.element.common().parent == filter.element.common().parent
+            });
+            Vec::from_iter(stand_ins.take(MAX_STAND_INS).chain([filter]))
         });
-        let stand_ins: Vec<&Footprint<'_>> =
-            stand_ins.take(MAX_STAND_INS).chain([filter]).collect();
-        let is_redaction = is_redaction(self, filter.element);
+        let is_redaction = is_redaction(timeline, filter.element);
         let pixelates = matches!(&filter.element.kind, ElementKind::Shape(shape) if shape.backdrop_pixelate > 0.0);
-        let home = self
-            .composition
-            .ancestors(filter.element)
-            .find(|scene| self.is_self_contained(scene, filter, below));
         let mut exposed = Vec::new();
         let mut subject = None;
-        for lower in below
-            .iter()
-            .filter(|lower| lower.is_content() && lower.touches(filter.bounds))
-        {
-            if home.is_some_and(|scene| self.is_below(lower.element, scene)) {
-                continue;
-            }
+        let subjects = self.subjects();
+        for lower in &subjects {
             // Frosted glass that spans several shots hides nothing in particular.
-            let is_tied = is_redaction
-                || pixelates
-                || lower.drawn.0 <= filter.own.0 && filter.own.1 <= lower.drawn.1;
-            let start = if filter.own.0 <= lower.own.0 {
-                lower.drawn.0
+            let is_tied = is_redaction || pixelates || spans(&lower.drawn, &filter.own);
+            let start = if filter.own.start <= lower.own.start {
+                lower.drawn.start
             } else {
-                filter.own.0
+                filter.own.start
             };
-            let covers_held_frame = crate::timeline::resolving::hold::start(self, lower.element)
-                .is_some_and(|held| filter.own.0 < held && held <= filter.own.1)
-                && !filter.element.visual().is_some_and(motions::has_exit);
-            let end = if filter.own.1 >= lower.own.1 || covers_held_frame {
-                lower.drawn.1
+            let end = if filter.frames.end >= lower.own.end {
+                lower.drawn.end
             } else {
-                filter.own.1
+                filter.frames.end
             };
-            let mut spans = self.displaced(filter, lower, (start, end), is_tied);
-            if start < filter.own.0 || filter.own.1 < end {
-                let covers = stand_ins.iter().filter(|other| other.level > lower.level);
-                let reach = covers.flat_map(|other| self.reach(other, lower));
-                spans.extend(without(
-                    &[(start, end)],
-                    reach.chain([filter.own]).collect(),
-                ));
+            let mut frames = self.displaced(lower, &(start..end), is_tied);
+            let beyond = without(std::slice::from_ref(&(start..end)), [filter.own.clone()]);
+            let mut beyond = without(&beyond, self.reach(filter, lower));
+            if !beyond.is_empty() {
+                let covers = stand_ins.iter().filter(|other| other.rank() > lower.rank());
+                beyond = without(&beyond, covers.flat_map(|other| self.reach(other, lower)));
             }
-            if !spans.is_empty() && !is_shielded(lower, filter, below) {
+            frames.append(&mut beyond);
+            if !frames.is_empty() && !is_shielded(lower, filter, &subjects) {
                 subject.get_or_insert(lower.element.path());
-                exposed.append(&mut spans);
+                exposed.append(&mut frames);
             }
         }
-        let (what, code) = if is_redaction {
-            ("redaction", WarningCode::RedactionUncovered)
+        let subject = subject.unwrap_or_default();
+        let cause =
+            format!("does not cover {subject}, which a transition shows longer or elsewhere");
+        if is_redaction {
+            let message = format!(
+                "the redaction {cause}; give that element redact instead, or put both into one scene"
+            );
+            self.warn(WarningCode::RedactionUncovered, exposed, &message)
         } else {
-            ("backdrop filter", WarningCode::BackdropUncovered)
+            let message = format!(
+                "the backdrop filter {cause}; let it start and end with that element, or put both into one scene"
+            );
+            self.warn(WarningCode::BackdropUncovered, exposed, &message)
+        }
+    }
+
+    /// The failure of a redaction that rests while the footage below it moves.
+    fn slipped(&self, moves: &Moves<'a>) -> Vec<Warning> {
+        let subjects = self.subjects();
+        let footage = subjects.iter().rev().filter(|lower| lower.is_footage());
+        let slipping = footage
+            .map(|lower| (lower, moves.slips(self.upper, lower)))
+            .find(|(lower, frames)| {
+                !frames.is_empty() && !is_shielded(lower, self.upper, &subjects)
+            });
+        let Some((footage, frames)) = slipping.filter(|_| moves.can_slip(self.upper)) else {
+            return Vec::new();
         };
         let message = format!(
-            "the {what} does not cover {}, which a transition or a hold shows longer or elsewhere; let it start and end with \
-             that element, or put both into one scene",
-            subject.unwrap_or_default()
+            "the redaction rests while {} moves below it; give that element redact instead, which moves with it, or put both \
+             into a scene and move that",
+            footage.element.path()
         );
-        warn(filter.element, code, exposed, &message)
+        self.warn(WarningCode::RedactionUncovered, frames, &message)
     }
 }
 
 /// Whether other footage is between `lower` and `filter` throughout, so that the filter is meant for that.
 fn is_shielded(lower: &Footprint<'_>, filter: &Footprint<'_>, below: &[&Footprint<'_>]) -> bool {
     let shields = below.iter().filter(|other| {
-        other.level > lower.level && encloses(other.ink, filter.bounds) && other.conceals(lower.ink)
+        other.rank() > lower.rank()
+            && encloses(other.ink, filter.bounds)
+            && other.conceals(lower.ink)
     });
-    let together = Vec::from_iter(shared(lower.own, filter.own));
-    without(&together, shields.map(|other| other.own).collect()).is_empty()
+    let together = shared(&lower.own, &filter.own);
+    without(together.as_slice(), shields.map(|other| other.own.clone())).is_empty()
 }

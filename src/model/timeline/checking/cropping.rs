@@ -1,6 +1,10 @@
 //! Videos that are cropped by a canvas which the request has not chosen, and photos that do not fill their mask.
 
+use std::cell::LazyCell;
+
+use super::footprint::{Footprint, Opacity, area, count, meet, shared};
 use super::slips::Known;
+use super::stacking::{Kinds, Stacking};
 use crate::composition::{
     Aspect, CanvasOrigin, Composition, Element, ElementKind, Fit, Length, Limits, Size, Video,
     Warning, WarningCode, scaled_size,
@@ -9,6 +13,7 @@ use crate::output::Holds;
 use crate::timeline::Timeline;
 use crate::timeline::correcting::{Correction, MAX_CANVAS_SIDE};
 use crate::timeline::evaluating::layout::{Natural, box_size, content_rect};
+use crate::timeline::resolving::covers;
 
 /// The share of a video's area that may be cropped without a warning. 4:3 loses a quarter.
 const MAX_LOSS: f64 = 0.4;
@@ -33,6 +38,7 @@ pub(crate) fn warnings(
             "set fit to contain to show all of it, or to cover to accept that",
         ),
     };
+    let stacking = LazyCell::new(|| Stacking::of(timeline));
     let mut warnings = Vec::new();
     for element in composition.elements.iter() {
         let Some(crop) = Crop::of(timeline, element) else {
@@ -44,6 +50,8 @@ pub(crate) fn warnings(
         {
             continue;
         }
+        let mut code = WarningCode::SourceCropped;
+        let mut remedy = remedy;
         if !is_chosen
             && common
                 .keyframes
@@ -57,7 +65,21 @@ pub(crate) fn warnings(
             if canvas.is_none() && element.visual().is_some_and(|own| own.mask_shape.is_some()) {
                 continue;
             }
-            corrections.push(canvas.unwrap_or(Correction::Contain(element.index)));
+            let place = match canvas {
+                None if !composition.is_hosted() => Place::of(&stacking, element),
+                _ => Place::Free,
+            };
+            match place {
+                Place::Free => {
+                    corrections.push(canvas.unwrap_or(Correction::Contain(element.index)));
+                }
+                Place::Backdrop => continue,
+                Place::OverFootage => {}
+                Place::Covered => {
+                    code = WarningCode::FitRequired;
+                    remedy = "it would move from under what covers it if it were contained, so set fit to cover or contain";
+                }
+            }
         }
         let message = format!(
             "the {origin} canvas of {}x{} crops {:.0} % of this {}x{} video; {remedy}",
@@ -67,13 +89,63 @@ pub(crate) fn warnings(
             crop.source.0,
             crop.source.1
         );
-        warnings.push(Warning::of(
-            element.path(),
-            WarningCode::SourceCropped,
-            message,
-        ));
+        warnings.push(Warning::of(element.path(), code, message));
     }
     warnings
+}
+
+/// What is around a cropped video. Only a free one is contained.
+enum Place {
+    Free,
+    Backdrop,
+    /// Its bars would show that footage.
+    OverFootage,
+    /// It would move from under a cover.
+    Covered,
+}
+
+impl Place {
+    fn of(stacking: &Stacking<'_>, video: &Element) -> Self {
+        let Some(own) = stacking.get(video) else {
+            return Self::Free;
+        };
+        if is_backdrop(stacking, own) {
+            Self::Backdrop
+        } else if covers::is_over_footage(stacking, video) {
+            Self::OverFootage
+        } else if covers::is_covered(stacking, video) {
+            Self::Covered
+        } else {
+            Self::Free
+        }
+    }
+}
+
+/// Whether a video is only there to fill the frame behind something else for most of its time: it is blurred or a silent
+/// loop, or it is behind the `format_source`, a cutout or a large inset.
+fn is_backdrop(stacking: &Stacking<'_>, video: &Footprint<'_>) -> bool {
+    let timeline = stacking.timeline;
+    let element = video.element;
+    let is_blurred = element.look().is_some_and(|look| look.blur > 0.0)
+        || element
+            .visual()
+            .is_some_and(|visual| visual.filter_blur > 0.0);
+    let is_loop = element.clip().is_some_and(|clip| clip.repeats) && timeline.gain(element) == 0.0;
+    let frame = area(video.reach);
+    let is_subject = |upper: &Footprint<'_>| {
+        let share = area(upper.reach) / frame;
+        let is_source =
+            timeline.composition.canvas_origin == CanvasOrigin::Source(upper.element.index);
+        is_source
+            || upper.element.removes_background()
+            || upper.opacity == Opacity::Opaque && (0.2..0.9).contains(&share)
+    };
+    let upper = covers::over(stacking, element, Kinds::DRAWN);
+    let upper = upper.filter(|upper| meet(upper.reach, video.reach));
+    let upper =
+        upper.filter(|upper| is_blurred || is_loop || upper.is_footage() && is_subject(upper));
+    let together = upper.filter_map(|upper| shared(&upper.frames, &video.frames));
+    2 * together.map(|frames| count(&frames)).sum::<u64>() > count(&video.frames)
 }
 
 /// The corrections of the opaque images whose default `fit` gives their `mask_shape` flat sides.
@@ -192,3 +264,6 @@ impl Crop {
         is_allowed.then_some(Correction::Canvas { width, height })
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -6,13 +6,18 @@ use shaders::catalogue::Blend;
 use shaders::raster::Pass;
 
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Letterbox};
-use crate::scene::Layer;
+use crate::composition::{Aspect, Element, ElementKind, Letterbox};
+use crate::scene::{Homography, Layer};
 use crate::timeline::Timeline;
-use crate::timeline::evaluating::drawn::{Edges, clipped, content_edges, grown, intersection};
+use crate::timeline::evaluating::drawn::{
+    Edges, both, clipped, content_edges, grown, intersection,
+};
 use crate::timeline::evaluating::layout;
 use crate::timeline::evaluating::stack::Order;
-use crate::timeline::resolving::cuts::Span;
+use crate::timeline::resolving::cuts::{self, Span};
+
+/// Frames of the composition.
+pub(crate) type Frames = Range<u64>;
 
 /// How an element hides what is below its ink.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,27 +32,54 @@ pub(crate) enum Opacity {
 /// A visual element on the output. Its edges are those in the middle of its time.
 pub(crate) struct Footprint<'a> {
     pub(crate) element: &'a Element,
-    /// Its own frames within its scenes, also after the output's end.
-    pub(crate) frames: Range<u64>,
-    /// The time of its own frames in the output.
-    pub(crate) own: Span,
+    /// Its frames within its scenes, with holds, also after the output's end.
+    pub(crate) frames: Frames,
+    /// The frames of its span in the output.
+    pub(crate) own: Frames,
     /// Those and the frames in which transitions or holds show it.
-    pub(crate) drawn: Span,
+    pub(crate) drawn: Frames,
     /// Its box on the canvas.
     pub(crate) bounds: Edges,
     /// The part of the canvas that its footage or letters take; of other elements, the box.
     pub(crate) ink: Edges,
+    /// That and its ink at rest.
+    pub(crate) reach: Edges,
+    /// Whether keyframes, a path or a reflow take it or its scenes elsewhere at other times.
+    pub(crate) travels: bool,
     /// The stacking order of its scenes from the outermost, then its own. The greater is on top.
     pub(crate) level: Vec<Order>,
+    /// Its own position among all footprints, followed by those of its descendants.
+    pub(crate) parts: Range<usize>,
     pub(crate) opacity: Opacity,
 }
 
-pub(crate) fn shared(one: Span, other: Span) -> Option<Span> {
-    Some((one.0.max(other.0), one.1.min(other.1))).filter(|(start, end)| start < end)
+pub(crate) fn shared(one: &Frames, other: &Frames) -> Option<Frames> {
+    Some(one.start.max(other.start)..one.end.min(other.end)).filter(|frames| !frames.is_empty())
 }
 
-pub(crate) fn overlap(one: &Range<u64>, other: &Range<u64>) -> bool {
-    one.start.max(other.start) < one.end.min(other.end)
+pub(crate) fn overlap(one: &Frames, other: &Frames) -> bool {
+    shared(one, other).is_some()
+}
+
+/// Whether `outer` has all frames of `inner`.
+pub(crate) fn spans(outer: &Frames, inner: &Frames) -> bool {
+    outer.start <= inner.start && inner.end <= outer.end
+}
+
+/// What `holes` leave of the ascending `runs`.
+pub(crate) fn without(runs: &[Frames], holes: impl IntoIterator<Item = Frames>) -> Vec<Frames> {
+    let runs = Vec::from_iter(runs.iter().map(|run| (run.start, run.end)));
+    let holes = holes.into_iter().map(|hole| (hole.start, hole.end));
+    let left = cuts::without(&runs, holes.collect()).into_iter();
+    left.map(|(start, end)| start..end).collect()
+}
+
+pub(crate) fn count(frames: &Frames) -> u64 {
+    frames.end.saturating_sub(frames.start)
+}
+
+pub(crate) fn area([left, top, right, bottom]: Edges) -> f64 {
+    (right - left).max(0.0) * (bottom - top).max(0.0)
 }
 
 /// Whether `outer` contains `inner`, within a pixel.
@@ -56,16 +88,20 @@ pub(crate) fn encloses(outer: Edges, inner: Edges) -> bool {
     (0..2).all(|axis| outer[axis] <= inner[axis] && inner[axis + 2] <= outer[axis + 2])
 }
 
+/// Whether two rectangles overlap by more than a rounding error.
+pub(crate) fn meet(one: Edges, other: Edges) -> bool {
+    intersection(one, grown(other, (-0.25, -0.25))).is_some()
+}
+
 /// Whether `cover` takes more than half of the area of `target`.
 pub(crate) fn covers_most(cover: Edges, target: Edges) -> bool {
-    let area = |[left, top, right, bottom]: Edges| (right - left) * (bottom - top);
     intersection(cover, target).is_some_and(|part| 2.0 * area(part) > area(target))
 }
 
 impl Footprint<'_> {
-    /// Whether their boxes overlap in a frame of both.
-    pub(crate) fn meets(&self, other: &Self) -> bool {
-        intersection(self.bounds, other.bounds).is_some() && shared(self.own, other.own).is_some()
+    /// Its position among all footprints. The greater is on top.
+    pub(crate) fn rank(&self) -> usize {
+        self.parts.start
     }
 
     /// Whether its ink overlaps `edges`.
@@ -83,8 +119,8 @@ impl Footprint<'_> {
     }
 
     /// Whether it is `other`, or is in that scene.
-    pub(crate) fn is_part_of(&self, other: &Self) -> bool {
-        self.level.starts_with(&other.level)
+    pub(crate) fn is_part_of(&self, other: &Footprint<'_>) -> bool {
+        other.parts.contains(&self.rank())
     }
 
     /// Whether it hides the part of `lower` that is below its ink. Footage that may have alpha is taken for an overlay if it
@@ -95,6 +131,18 @@ impl Footprint<'_> {
             Opacity::Unknown => !encloses(self.ink, lower),
             Opacity::Opaque => true,
         }
+    }
+
+    /// Its [`Self::reach`] in `frame`, or in the nearest of its own frames.
+    pub(crate) fn reach_at(&self, timeline: &Timeline, frame: u64) -> Edges {
+        if !self.travels {
+            return self.reach;
+        }
+        let frame = frame
+            .min(self.frames.end.saturating_sub(1))
+            .max(self.frames.start);
+        let place = Place::of(timeline, self.element, timeline.time_of(frame));
+        place.map_or(self.reach, |place| place.reach)
     }
 }
 
@@ -108,15 +156,17 @@ pub(crate) fn footprints(timeline: &Timeline) -> Vec<Footprint<'_>> {
         .filter_map(|element| footprint(timeline, element))
         .collect();
     all.sort_by(|one, other| one.level.cmp(&other.level));
+    for rank in 0..all.len() {
+        let level = &all[rank].level;
+        let parts = all[rank..].partition_point(|other| other.level.starts_with(level));
+        all[rank].parts = rank..rank + parts;
+    }
     all
 }
 
 fn footprint<'a>(timeline: &'a Timeline, element: &'a Element) -> Option<Footprint<'a>> {
     let on_frames = |(start, end): Span, last: u64| {
-        (
-            timeline.time_of(timeline.frame_from(start)),
-            timeline.time_of(timeline.frame_from(end).min(last + 1)),
-        )
+        timeline.frame_from(start)..timeline.frame_from(end).min(last + 1)
     };
     let mut level: Vec<Order> = timeline
         .lineage(element)
@@ -124,45 +174,106 @@ fn footprint<'a>(timeline: &'a Timeline, element: &'a Element) -> Option<Footpri
         .collect::<Option<_>>()?;
     level.reverse();
     let own = on_frames(timeline.span(element)?, timeline.last_frame(element));
-    let middle = MediaTime::from((own.0 + own.1).ratio() / 2);
-    // A layer that is transparent just then counts with its box at rest.
-    let boxed = |element, layer: Option<&Layer>| match layer {
-        Some(layer) => Some((layer.size, layer.transform)),
-        None => timeline
-            .placement(element)
-            .map(|placement| (placement.size, placement.transform)),
-    };
-    let layer = timeline.unclipped_layer(element, middle);
-    let (size, mut transform) = boxed(element, layer.as_ref())?;
-    let (canvas, whole) = (timeline.canvas(), [0.0, 0.0, size.0, size.1]);
-    let ink = layer.as_ref().and_then(|layer| match element.kind {
-        ElementKind::Text(_) => timeline.ink(element, layer, middle),
-        _ => (element.is_footage() && element.letterbox() != Letterbox::Blur)
-            .then(|| content_edges(layer)),
-    });
-    let mut ink = Some(layout::bounds(&transform, canvas, ink.unwrap_or(whole)));
-    let (start, mut end) = timeline.frame_span(element)?;
-    for scene in timeline.composition.ancestors(element) {
-        let (size, outer) = boxed(scene, timeline.unclipped_layer(scene, middle).as_ref())?;
-        let inner = timeline.through_zoom(scene, middle, outer);
-        transform = transform.then(&inner);
-        ink = ink.map(|ink| layout::bounds(&inner, canvas, ink));
-        if !scene.is_plain_box() && !scene.shows_overflow() {
-            let window = layout::bounds(&outer, canvas, [0.0, 0.0, size.0, size.1]);
-            ink = ink.and_then(|ink| intersection(ink, window));
-        }
-        end = end.min(timeline.frame_span(scene)?.1);
-    }
+    let middle = MediaTime::from(timeline.time_of(own.start + own.end).ratio() / 2);
+    let place = Place::of(timeline, element, middle)?;
+    let (start, _) = timeline.frame_span(element)?;
+    let end = timeline.holds.shown_until(timeline, element)?;
     Some(Footprint {
         element,
         frames: timeline.frame_from(start)..timeline.frame_from(end),
         own,
         drawn: on_frames(timeline.drawn_span(element)?, timeline.last),
-        bounds: clipped(layout::bounds(&transform, canvas, whole), canvas),
-        ink: clipped(ink.unwrap_or_default(), canvas),
+        bounds: place.bounds,
+        ink: place.ink,
+        reach: place.reach,
+        travels: timeline.lineage(element).any(travels),
         level,
-        opacity: opacity(timeline, element, layer.as_ref()),
+        parts: 0..0,
+        opacity: opacity(timeline, element, place.layer.as_ref()),
     })
+}
+
+fn travels(element: &Element) -> bool {
+    use Aspect::{Crop, Focus, Height, Position, Rotation, Scale, Width, Zoom};
+    let aspects = [Position, Width, Height, Scale, Rotation, Crop, Zoom, Focus];
+    element.offset_path().is_some() || element.is_reflowed() || element.common().animates(&aspects)
+}
+
+/// The edges of a [`Footprint`] at one time.
+struct Place {
+    bounds: Edges,
+    ink: Edges,
+    reach: Edges,
+    layer: Option<Layer>,
+}
+
+/// An element's box in its parent.
+struct Boxed {
+    edges: Edges,
+    transform: Homography,
+    rest: Homography,
+}
+
+impl Boxed {
+    /// A layer that is transparent just then counts with its box at rest.
+    fn of(timeline: &Timeline, element: &Element, layer: Option<&Layer>) -> Option<Self> {
+        let (size, transform) = match layer {
+            Some(layer) => (layer.size, layer.transform),
+            None => {
+                let placement = timeline.placement(element)?;
+                (placement.size, placement.transform)
+            }
+        };
+        Some(Self {
+            edges: [0.0, 0.0, size.0, size.1],
+            transform,
+            rest: layer.and_then(|layer| layer.rest).unwrap_or(transform),
+        })
+    }
+}
+
+impl Place {
+    fn of(timeline: &Timeline, element: &Element, at: MediaTime) -> Option<Self> {
+        let canvas = timeline.canvas();
+        let layer = timeline.unclipped_layer(element, at);
+        let own = Boxed::of(timeline, element, layer.as_ref())?;
+        let content = layer.as_ref().and_then(|layer| match element.kind {
+            ElementKind::Text(_) => timeline.ink(element, layer, at),
+            _ => (element.is_footage() && element.letterbox() != Letterbox::Blur)
+                .then(|| content_edges(layer)),
+        });
+        let content = content.unwrap_or(own.edges);
+        let mut transform = own.transform;
+        let mut ink = Some(layout::bounds(&own.transform, canvas, content));
+        let mut resting = Some(layout::bounds(&own.rest, canvas, content));
+        for scene in timeline.composition.ancestors(element) {
+            let outer = Boxed::of(
+                timeline,
+                scene,
+                timeline.unclipped_layer(scene, at).as_ref(),
+            )?;
+            let clips = !scene.is_plain_box() && !scene.shows_overflow();
+            let through = |edges: Edges, transform: Homography| {
+                let inner = timeline.through_zoom(scene, at, transform);
+                let edges = layout::bounds(&inner, canvas, edges);
+                if clips {
+                    intersection(edges, layout::bounds(&transform, canvas, outer.edges))
+                } else {
+                    Some(edges)
+                }
+            };
+            transform = transform.then(&timeline.through_zoom(scene, at, outer.transform));
+            ink = ink.and_then(|ink| through(ink, outer.transform));
+            resting = resting.and_then(|resting| through(resting, outer.rest));
+        }
+        let reach = ink.into_iter().chain(resting).reduce(both);
+        Some(Self {
+            bounds: clipped(layout::bounds(&transform, canvas, own.edges), canvas),
+            ink: clipped(ink.unwrap_or_default(), canvas),
+            reach: clipped(reach.unwrap_or_default(), canvas),
+            layer,
+        })
+    }
 }
 
 fn opacity(timeline: &Timeline, element: &Element, layer: Option<&Layer>) -> Opacity {

@@ -2,7 +2,7 @@
 //! whatever its motions and keyframes do, because a fade to black is deliberate.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use framelane_types::FrameIndex;
 use shaders::catalogue::Blend;
@@ -11,6 +11,7 @@ use super::slips::Known;
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, Element, ElementKind, Fill, Warning, WarningCode};
 use crate::output::Holds;
+use crate::timeline::evaluating::span_index::Intervals;
 use crate::timeline::{Passage, Timeline};
 
 const MAX_WARNINGS: usize = 20;
@@ -28,18 +29,18 @@ enum Role {
 }
 
 /// Which elements fill which frames.
-pub(crate) struct Coverage<'a> {
+struct Coverage<'a> {
     timeline: &'a Timeline,
     /// By element index.
     roles: Vec<Role>,
     frames: Vec<Range<u64>>,
-    /// The elements of each list that may fill a frame, by themselves or through a transition to them.
-    fillers: BTreeMap<Option<usize>, Vec<usize>>,
+    /// The frames of the elements that fill them, for each list.
+    fillers: BTreeMap<Option<usize>, Intervals>,
 }
 
 impl Composition {
     /// Whether a frame that nothing fills is black, and the request does not say so.
-    pub(crate) fn has_default_background(&self) -> bool {
+    fn has_default_background(&self) -> bool {
         self.background_color.is_none()
             && self.background_gradient.is_none()
             && self.background_image_url.is_none()
@@ -69,6 +70,10 @@ impl Timeline {
     }
 }
 
+fn interval(frames: &Range<u64>) -> RangeInclusive<f64> {
+    frames.start as f64..=frames.end as f64 - 1.0
+}
+
 /// Whether an element is a transparent scene with nothing but audio and captions.
 fn is_narration(composition: &Composition, element: &Element) -> bool {
     let children = || composition.children(Some(element.index));
@@ -83,31 +88,6 @@ fn is_narration(composition: &Composition, element: &Element) -> bool {
 }
 
 impl<'a> Coverage<'a> {
-    /// With what the probed sources tell about their alpha.
-    pub(crate) fn of_sources(timeline: &'a Timeline) -> Self {
-        let known = |element: &Element| Known {
-            time: true,
-            bounds: true,
-            opaque: timeline
-                .source_of(element.index)
-                .is_some_and(|(_, info)| info.is_opaque()),
-        };
-        let elements = timeline.composition.elements.iter();
-        Self::new(timeline, &Vec::from_iter(elements.map(known)))
-    }
-
-    /// The elements that fill the frame, with their frames.
-    pub(crate) fn shots(&self) -> impl Iterator<Item = (&'a Element, &Range<u64>)> {
-        let composition = &self.timeline.composition;
-        let elements = composition.elements.iter().zip(&self.frames);
-        elements.filter(move |(element, _)| {
-            matches!(self.roles[element.index], Role::Shot | Role::Card)
-                && composition
-                    .ancestors(element)
-                    .all(|scene| self.roles[scene.index] == Role::Container)
-        })
-    }
-
     fn new(timeline: &'a Timeline, known: &[Known]) -> Self {
         let elements = &timeline.composition.elements;
         let frames = elements.iter().map(|element| {
@@ -132,19 +112,28 @@ impl<'a> Coverage<'a> {
             };
         }
         let shots = (0..elements.len()).filter(|index| coverage.roles[*index] == Role::Shot);
-        let shots = Vec::from_iter(shots);
-        let entering: BTreeSet<usize> = timeline.passages.iter().map(|one| one.to).collect();
+        let shots = coverage.intervals(shots);
+        let mut lists = BTreeMap::<_, Vec<_>>::new();
         for element in elements {
             if coverage.roles[element.index] == Role::Card && coverage.spans_a_shot(element, &shots)
             {
                 coverage.roles[element.index] = Role::Overlay;
             }
-            if coverage.roles[element.index] != Role::Overlay || entering.contains(&element.index) {
-                let list = coverage.fillers.entry(element.common().parent).or_default();
+            if coverage.roles[element.index] != Role::Overlay {
+                let list = lists.entry(element.common().parent).or_default();
                 list.push(element.index);
             }
         }
+        let fillers = lists
+            .into_iter()
+            .map(|(list, fillers)| (list, coverage.intervals(fillers)));
+        coverage.fillers = fillers.collect();
         coverage
+    }
+
+    fn intervals(&self, elements: impl IntoIterator<Item = usize>) -> Intervals {
+        let frames = |index: usize| (index, interval(&self.frames[index]));
+        elements.into_iter().map(frames).collect()
     }
 
     fn role(&self, element: &Element, known: Known) -> Role {
@@ -176,10 +165,10 @@ impl<'a> Coverage<'a> {
     }
 
     /// Whether an element is above a shot for all of that shot's time, as a frame or a watermark is.
-    fn spans_a_shot(&self, card: &Element, shots: &[usize]) -> bool {
+    fn spans_a_shot(&self, card: &Element, shots: &Intervals) -> bool {
         let own = &self.frames[card.index];
         let elements = &self.timeline.composition.elements;
-        shots.iter().any(|shot| {
+        shots.touching(interval(own)).iter().any(|shot| {
             let frames = &self.frames[*shot];
             own.start <= frames.start
                 && frames.end <= own.end
@@ -199,7 +188,15 @@ impl<'a> Coverage<'a> {
             ),
         };
         let passages: Vec<&Passage> = self.timeline.passages_at(FrameIndex(frame)).collect();
-        self.fillers.get(&list)?.iter().find_map(|&element| {
+        let fillers = self.fillers.get(&list);
+        let mut elements =
+            fillers.map_or_default(|all| all.touching(interval(&(frame..frame + 1))));
+        let own = passages
+            .iter()
+            .filter(|passage| self.timeline.list_of(passage) == list);
+        elements.extend(own.map(|passage| passage.to));
+        elements.sort_unstable();
+        elements.into_iter().find_map(|element| {
             match passages.iter().find(|passage| passage.touches(element)) {
                 Some(passage) if passage.to == element => {
                     let sides = [passage.from, passage.to]
@@ -214,7 +211,7 @@ impl<'a> Coverage<'a> {
     }
 
     /// The runs of frames that nothing fills, each with the shot before it.
-    pub(crate) fn gaps(&self) -> Vec<(usize, Range<u64>)> {
+    fn gaps(&self) -> Vec<(usize, Range<u64>)> {
         let end = self.timeline.last + 1;
         let passages = self
             .timeline
@@ -242,7 +239,7 @@ impl<'a> Coverage<'a> {
     }
 
     /// The first frame of the gap's own content, such as an end card. It may be up to a second before the gap.
-    pub(crate) fn first_title(&self, shot: usize, gap: &Range<u64>) -> Option<u64> {
+    fn first_title(&self, shot: usize, gap: &Range<u64>) -> Option<u64> {
         let timeline = self.timeline;
         let second = timeline.frame_from(MediaTime::new(1, 1));
         let elements = timeline.composition.elements.iter();

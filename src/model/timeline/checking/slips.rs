@@ -151,7 +151,7 @@ impl Timeline {
         let requested = self
             .cut_end(element)
             .map_or(start + duration, |output| output.min(start + duration));
-        let is_held = self.auto_holds.contains_key(&element.index);
+        let is_held = self.holds.stretched_end(element).is_some();
         (!is_held && (requested - end).as_f64() > DURATION_TOLERANCE).then(|| {
             let or_hold = element.visual().map_or("", |_| " or hold to keep its last frame");
             let message = format!(

@@ -147,7 +147,10 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         .map(|checked| {
             let mut warnings = checked.warnings;
             let is_of_redaction = |warning: &Warning| {
-                warning.failure_code().is_some() && warning.fallback_code().is_none()
+                matches!(
+                    warning.failure_code(),
+                    Some(WarningCode::FilterHidden | WarningCode::RedactionUncovered)
+                )
             };
             warnings.retain(|warning| is_certain && is_of_redaction(warning));
             warnings.extend(checked.layout_warnings);

@@ -81,7 +81,7 @@ impl Timeline {
             }
         }
         if shows {
-            warnings.extend(self.backdrop_warnings());
+            warnings.extend(super::backdrops::warnings(self));
         }
         let background = self.background.and_then(|source| self.sources.get(source));
         let notices = background

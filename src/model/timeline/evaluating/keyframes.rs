@@ -7,7 +7,7 @@ use crate::composition::sample::Sample;
 use crate::composition::time::MediaTime;
 use crate::composition::{Aspect, Counter, Element, Keyframe, Visual};
 use crate::timeline::Timeline;
-use crate::timeline::resolving::flex;
+use crate::timeline::resolving::{flex, hold};
 
 type Track<T> = Option<Vec<Keyframe<T>>>;
 
@@ -35,7 +35,7 @@ impl Timeline {
         if !element.is_animated() {
             return Some(reflowed);
         }
-        let seconds = (at - element.common().time).as_f64();
+        let seconds = (hold::keyframe_time(self, element, at) - element.common().time).as_f64();
         let mut sample = Sample::at(seconds, self.canvas_at(element, Some(at)));
         let mut animated = reflowed.into_owned();
         if let Some(keys) = &element.common().keyframes {

@@ -44,12 +44,22 @@ pub(crate) fn peak_scale(motions: &[Motion], animations: &CustomAnimations) -> f
     custom.map(peak).product()
 }
 
+/// What a hold does to the motions of an element that keep their times.
+#[derive(Clone, Copy)]
+pub(crate) struct ExitDelay {
+    /// The element's end without the hold.
+    pub(crate) own_end: MediaTime,
+    /// By how much its exits are later.
+    pub(crate) by: MediaTime,
+}
+
 /// An element that moves, and when.
 pub(crate) struct Moving<'a> {
     pub(crate) motions: &'a [Motion],
     pub(crate) animations: &'a CustomAnimations,
     /// When it is there.
     pub(crate) span: (MediaTime, MediaTime),
+    pub(crate) exit_delay: Option<ExitDelay>,
     /// The end of its scene or the requested end of the output, which may cut the element short.
     pub(crate) output_end: Option<MediaTime>,
     /// The point that a Ken Burns motion zooms on, in fractions of the box.
@@ -255,7 +265,11 @@ impl Moving<'_> {
 
     /// When a motion begins, and how long it takes.
     fn times(&self, motion: &Motion) -> (MediaTime, MediaTime) {
-        Self::times_in(motion, self.span, self.output_end)
+        let Some(ExitDelay { own_end, by }) = self.exit_delay else {
+            return Self::times_in(motion, self.span, self.output_end);
+        };
+        let (begin, duration) = Self::times_in(motion, (self.span.0, own_end), self.output_end);
+        (if is_exit(motion) { begin + by } else { begin }, duration)
     }
 
     /// The same for any span and end of the output.

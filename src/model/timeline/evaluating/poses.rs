@@ -13,6 +13,7 @@ use crate::scene::{Camera, Homography, Rect};
 use crate::timeline::Timeline;
 use crate::timeline::captioning::cues::Written;
 use crate::timeline::resolving::flex::drawing::Viewport;
+use crate::timeline::resolving::hold;
 
 /// An element's box in its parent at one time.
 #[derive(Clone, Copy)]
@@ -225,14 +226,17 @@ impl Timeline {
         let canvas = viewport.size;
         let (width, height) = placement.size;
         let [left, top, right, bottom] = placement.bounds(canvas, [0.0, 0.0, width, height]);
+        let (span, exit_delay) = hold::motion_span(self, animated)?;
+        let is_stretched = self.holds.stretched_end(animated).is_some();
         Some(Moving {
             identity: animated.common().identity.clone(),
             width: right - left,
             height: bottom - top,
             motions: &visual.motion,
             animations: &self.composition.custom_animations,
-            span: self.motion_span(animated)?,
-            output_end: self.cut_end(animated),
+            span,
+            exit_delay,
+            output_end: self.cut_end(animated).filter(|_| !is_stretched),
             focus: None,
             centres_focus: animated.follows_face(),
             canvas,

@@ -3,23 +3,10 @@
 use std::cmp::Reverse;
 
 use super::layout::{self, Natural};
-use super::span::rounding_gap;
 use super::stack::Order;
+use crate::composition::Element;
 use crate::composition::time::MediaTime;
-use crate::composition::{Clip, Element, ElementKind, RelativeDuration};
 use crate::timeline::Timeline;
-
-/// An element that holds its last frame until another one ends, if that is at most `max_gap` later.
-pub(crate) struct OpenEnd {
-    element: usize,
-    until: usize,
-    max_gap: MediaTime,
-}
-
-/// Whether an element is of a kind that is used to hide a part of footage.
-pub(crate) fn may_redact(element: &Element) -> bool {
-    matches!(element.kind, ElementKind::Shape(_) | ElementKind::Image(_)) || element.has_backdrop()
-}
 
 impl Timeline {
     /// The box of the element's scene, or the canvas. An animated box counts with its final size.
@@ -59,108 +46,9 @@ impl Timeline {
             .min()
     }
 
-    /// The videos and scenes without a `duration` of their own, and the equal shares of another element. Resolving
-    /// relative times gives them a duration.
-    pub(crate) fn open_ended(&self) -> Vec<OpenEnd> {
-        let open_end = |element: &Element| {
-            let common = element.common();
-            let (until, max_gap) = match &common.relative_duration {
-                // The start of each share may snap back to a frame.
-                Some(RelativeDuration::Of(share))
-                    if share.factor < 1.0 && share.offset == 0.0 && element.look().is_some() =>
-                {
-                    let shares = (1.0 / share.factor).min(self.composition.elements.len() as f64);
-                    (
-                        self.composition.element(&share.of)?.index,
-                        rounding_gap().times(shares),
-                    )
-                }
-                None if common.duration.is_none()
-                    && matches!(element.kind, ElementKind::Video(_) | ElementKind::Scene(_)) =>
-                {
-                    (common.parent?, Clip::max_hold() + rounding_gap())
-                }
-                _ => return None,
-            };
-            common.visible.then_some(OpenEnd {
-                element: element.index,
-                until,
-                max_gap,
-            })
-        };
-        self.composition
-            .elements
-            .iter()
-            .filter_map(open_end)
-            .collect()
-    }
-
-    /// Lets those of the `open_ended` elements that end slightly early hold their last frame.
-    pub(crate) fn hold_to_ends(&mut self, open_ended: &[OpenEnd]) {
-        for open in open_ended {
-            if let Some((elements, end)) = self.held_with(open) {
-                self.holds
-                    .extend(elements.into_iter().map(|element| (element, end)));
-            }
-        }
-    }
-
-    /// The elements that hold if `open` does, and until when. Those that may redact its last frame stay.
-    fn held_with(&self, open: &OpenEnd) -> Option<(Vec<usize>, MediaTime)> {
-        let clip = &self.composition.elements[open.element];
-        let (_, end) = self.span(clip)?;
-        let (_, scene_end) = self.held_span(&self.composition.elements[open.until])?;
-        let has_left = |element: &Element| {
-            self.passages
-                .iter()
-                .any(|passage| passage.from == element.index)
-        };
-        if end >= scene_end || scene_end - end > open.max_gap || has_left(clip) {
-            return None;
-        }
-        let gap = self.frame_from(end)..self.frame_from(scene_end);
-        let ends_in_gap = |element: &Element| {
-            self.span(element)
-                .is_some_and(|(_, end)| gap.contains(&self.frame_from(end)))
-        };
-        let mut held = vec![clip];
-        for other in self
-            .composition
-            .children(clip.common().parent)
-            .filter(|other| other.is_visible() && !clip.is_mask() && !other.is_mask())
-        {
-            // The clip would hide its successor.
-            if other.look().is_some() && gap.contains(&self.frame_from(other.common().time)) {
-                return None;
-            }
-            if may_redact(other) && ends_in_gap(other) && !has_left(other) {
-                held.push(other);
-            }
-        }
-        let outer = crate::timeline::resolving::covers::outer(self, clip).into_iter();
-        held.extend(
-            outer.filter(|other| !clip.is_mask() && ends_in_gap(other) && !has_left(other)),
-        );
-        // A scene holds all that its last frame shows.
-        let mut next = 0;
-        while let Some(element) = held.get(next) {
-            let children = self.composition.children(Some(element.index));
-            held.extend(children.filter(|child| ends_in_gap(child) && !has_left(child)));
-            next += 1;
-        }
-        Some((
-            held.iter().map(|element| element.index).collect(),
-            scene_end,
-        ))
-    }
-
-    /// [`Self::span`] with the hold that fills a scene.
+    /// [`Self::span`] with its hold.
     pub(crate) fn held_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
-        let (start, end) = self.span(element)?;
-        Some((
-            start,
-            self.holds.get(&element.index).copied().unwrap_or(end),
-        ))
+        self.holds.span(self, element)
     }
 
     /// The last frame of the composition that can show the element.

@@ -70,18 +70,13 @@ impl Timeline {
     /// When the element is there: from its `time` to its end, which may lie after the
     /// output's. Nothing when its source is not known.
     pub fn span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
-        // A scene's end also cuts its elements off, so its hold is among `holds`.
-        match element.scene() {
-            Some(_) => self.own_span(element),
-            None => self.motion_span(element),
-        }
-    }
-
-    /// The span of an element's motions, which includes an automatic hold.
-    pub(crate) fn motion_span(&self, element: &Element) -> Option<(MediaTime, MediaTime)> {
         let (start, end) = self.own_span(element)?;
-        let held = self.auto_holds.get(&element.index);
-        Some((start, held.copied().unwrap_or(end)))
+        // A scene's end also cuts its elements off, so only `held_span` has its hold.
+        let held = self.holds.stretched_end(element);
+        Some((
+            start,
+            held.filter(|_| element.scene().is_none()).unwrap_or(end),
+        ))
     }
 
     /// The span without an automatic hold.
@@ -166,7 +161,7 @@ impl Timeline {
         let moment = self.uncut(element, in_point + self.position(element, clip, elapsed)?);
         let moment = self.outside_cuts(element, frames, moment);
         let is_handle = !(first..end.max(start + MediaTime::from_nanos(1))).contains(&at);
-        if is_handle && crate::timeline::resolving::hold::start(self, element).is_none() {
+        if is_handle && !crate::timeline::resolving::hold::has_stopped(self, element) {
             return frames.nearest(moment);
         }
         let moment = moment.min(frames.before(out_point).max(in_point));

@@ -113,10 +113,10 @@ impl Timeline {
         let at = MediaTime::of_frame(frame, self.composition.frame_rate);
         let passages: Vec<_> = self.passages_at(frame).collect();
         let mut stack = Vec::new();
-        for element in super::span_index::children_at(self, parent, at) {
+        for element in super::span_index::children_at(self, parent, at, view) {
             let Some((order, at)) = self
                 .order(element)
-                .filter(|_| !element.is_mask() && !self.is_scrolled_out(element, at, view))
+                .filter(|_| !element.is_mask())
                 .and_then(|order| Some((order, self.drawn_at(element, at)?)))
             else {
                 continue;
@@ -124,7 +124,7 @@ impl Timeline {
             if !passages
                 .iter()
                 .any(|passage| passage.touches(element.index))
-                && !crate::timeline::resolving::covers::is_carried(self, element, frame, view)
+                && !crate::timeline::resolving::carried::is_carried(self, element, frame, view)
             {
                 let nodes = self.nodes_of(element, frame, at, view).into_iter();
                 stack.extend(nodes.map(|placed| Placed { order, ..placed }));

@@ -80,18 +80,16 @@ impl Timeline {
                 is_next: passage.to == element,
                 frames: passage.frames,
             });
-        let covers = self.covers.iter();
-        let carried = covers
-            .filter(move |cover| cover.element == element)
-            .filter_map(move |cover| {
-                let mut passages = self.passages_at(FrameIndex(cover.frames.start));
-                let passage = passages.find(|passage| passage.touches(cover.side))?;
-                Some(Side {
-                    passage,
-                    is_next: passage.to == cover.side,
-                    frames: cover.frames,
-                })
-            });
+        let covers = self.carried.of_element(element).iter();
+        let carried = covers.filter_map(move |cover| {
+            let mut passages = self.passages_at(FrameIndex(cover.frames.start));
+            let passage = passages.find(|passage| passage.touches(cover.side))?;
+            Some(Side {
+                passage,
+                is_next: passage.to == cover.side,
+                frames: cover.frames,
+            })
+        });
         own.chain(carried).filter(move |side| {
             matches!(
                 self.mixing_of(side.passage),

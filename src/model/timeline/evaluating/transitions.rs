@@ -17,7 +17,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Element, Transition, Warning, WarningCode};
 use crate::scene::{Change, Layer, Node, Rect};
 use crate::timeline::Timeline;
-use crate::timeline::resolving::covers;
+use crate::timeline::resolving::{carried, covers};
 
 /// A part of the canvas that is all of it for the eye.
 const NEARLY_ALL: f64 = 0.98;
@@ -60,9 +60,7 @@ struct Pair<'a> {
 impl Timeline {
     /// The changes in which `frame` lies.
     pub(crate) fn passages_at(&self, frame: FrameIndex) -> impl Iterator<Item = &Passage> {
-        let is_there =
-            move |one: &&Passage| one.frames.start <= frame.0 && frame.0 < one.frames.end;
-        self.passages.iter().filter(is_there)
+        super::span_index::passages_at(self, frame).into_iter()
     }
 
     /// When an element is drawn: from its `time` to its end, and while it comes or leaves in a change, or goes
@@ -75,8 +73,7 @@ impl Timeline {
         };
         let own = self.passage_frames(element.index).into_iter();
         let (from, to) = own.fold(self.frame_span(element)?, widened);
-        let covers = self.covers.iter();
-        let carried = covers.filter(|cover| cover.element == element.index);
+        let carried = self.carried.of_element(element.index).iter();
         let carried = carried.map(|cover| cover.frames);
         let Some(scene) = self.composition.parent(element) else {
             return Some(carried.fold((from, to), widened));
@@ -171,7 +168,7 @@ impl Timeline {
                 let blend = Blend::NONE;
                 Some(Layer { blend, ..layer })
             };
-            covers::with_covers(self, element, frame, part, view, draw).map(Box::new)
+            carried::with_covers(self, element, frame, part, view, draw).map(Box::new)
         };
         let seconds =
             |frames: u64| MediaTime::of_frame(FrameIndex(frames), self.composition.frame_rate);
@@ -225,7 +222,7 @@ impl Timeline {
             let drawn = drawn(element, text, visual, placement.size, decoration.as_ref());
             Some(placement.bounds(canvas, self.with_overflow(element, at, drawn)))
         };
-        let covers = covers::of_passage(self, passage);
+        let covers = carried::of_passage(self, passage);
         let resting = covers.filter(|cover| !self.composition.overrides(cover));
         let a = resting.filter_map(&bounds).fold(bounds(from)?, both);
         let b = bounds(to)?;

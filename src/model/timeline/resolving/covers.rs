@@ -1,435 +1,415 @@
-//! Shapes, images and backdrop filters that go through a transition with their clip. Any of them may redact it.
+//! What covers footage, and so may be hiding a part of it. Holds, transitions, morphs and `contain` read this one relation.
 
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
-use framelane_types::{FrameIndex, FrameRange};
-use serde::{Deserialize, Serialize};
-
-use crate::composition::{Aspect, Element, ElementKind, Group, Rgba};
-use crate::scene::{Content, Layer, Rect};
-use crate::timeline::checking::backdrops::is_redaction;
-use crate::timeline::checking::footprint::{Footprint, Opacity, encloses, footprints, overlap};
-use crate::timeline::evaluating::drawn::{Edges, both, clipped, intersection, of_rect};
-use crate::timeline::evaluating::motion_blur::translation;
-use crate::timeline::evaluating::motions;
-use crate::timeline::evaluating::nesting::{View, with_nested};
-use crate::timeline::evaluating::scenes::may_redact;
-use crate::timeline::evaluating::stack::Placed;
+use super::hold::is_captions;
+use crate::composition::time::MediaTime;
+use crate::composition::{Aspect, Element, ElementKind, Fill, Group, Shape};
+use crate::timeline::checking::footprint::{
+    Footprint, Frames, count, covers_most, encloses, meet, overlap, shared, spans,
+};
+use crate::timeline::checking::stacking::{EVERYWHERE, Kinds, Stacking};
+use crate::timeline::evaluating::drawn::{Edges, both, intersection};
+use crate::timeline::evaluating::motions::{self, Moving};
 use crate::timeline::{Passage, Timeline};
 
-/// Bounds the layers of a frame in which many transitions happen below many covers.
-const MAX_PER_ELEMENT: usize = 4;
-
-/// An element that is drawn into one side of a transition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Cover {
-    pub(crate) element: usize,
-    /// The element of the transition that it goes with.
-    pub(crate) side: usize,
-    pub(crate) frames: FrameRange,
-    /// It is drawn in its place too, because it also covers something outside the transition.
-    pub(crate) stays: bool,
-}
-
-impl Cover {
-    fn is_at(&self, frame: FrameIndex) -> bool {
-        (self.frames.start..self.frames.end).contains(&frame.0)
+/// Whether an element is a cover of the footage below it, whatever its alpha. Bare text and captions are none. A transparent
+/// box or scene covers through its elements.
+pub(crate) fn paints(element: &Element) -> bool {
+    match &element.kind {
+        ElementKind::Shape(_) | ElementKind::Image(_) | ElementKind::Video(_) => true,
+        ElementKind::Text(text) => text.style.background && !is_captions(element),
+        ElementKind::Scene(scene) => {
+            scene.background_color.a > 0
+                || scene.has_backdrop()
+                || scene.visual.border_width.pixels(100.0) > 0.0
+                || scene.common.animates(&[Aspect::Paint])
+        }
+        ElementKind::Waveform(_) | ElementKind::Audio(_) => false,
     }
 }
 
-/// The covers of all transitions, each side's from the bottom up.
-pub(crate) fn find(timeline: &Timeline) -> Vec<Cover> {
-    let elements = &timeline.composition.elements;
-    if timeline.passages.is_empty() || !elements.iter().any(|one| can_cover(timeline, one)) {
-        return Vec::new();
-    }
-    let all = footprints(timeline);
-    let mut candidates = Vec::from_iter(&all);
-    candidates.retain(|one| can_cover(timeline, one.element));
-    let mut by_index = vec![None; elements.len()];
-    for footprint in &all {
-        by_index[footprint.element.index] = Some(footprint);
-    }
-    let joined = |passage: &Passage| {
-        let side = |index: usize| *by_index.get(index)?;
-        let join = Join {
-            timeline,
-            all: &all,
-            passage,
-            frames: passage.frames.start..passage.frames.end,
-            from: side(passage.from)?,
-            to: side(passage.to)?,
-        };
-        Some(join.covers(&candidates))
-    };
-    let covers = timeline.passages.iter().filter_map(joined).flatten();
-    covers.take(MAX_PER_ELEMENT * elements.len()).collect()
-}
-
-/// Whether it is a shape, an image or a filter, or a box or scene that amounts to one. The elements of a plain scene count
-/// singly.
-pub(crate) fn can_cover(timeline: &Timeline, element: &Element) -> bool {
-    if element.scene().is_none() {
-        return may_redact(element);
-    }
-    let mut parts = vec![element];
-    let mut next = 0;
-    while let Some(part) = parts.get(next) {
-        parts.extend(timeline.composition.children(Some(part.index)));
-        next += 1;
-    }
-    parts.retain(|part| part.is_visible() && part.visual().is_some());
-    let is_graphic = |part: &&Element| may_redact(part) || part.scene().is_some();
-    let is_still = |part: &&Element| match &part.kind {
-        ElementKind::Video(_) => false,
-        ElementKind::Scene(scene) => scene.transitions.is_empty(),
-        _ => true,
-    };
-    !is_open(element)
-        && parts.iter().all(is_still)
-        && (parts.iter().all(is_graphic) || parts.iter().any(|part| part.has_backdrop()))
-}
-
-/// Whether it is a scene whose elements are drawn as if they were in the list around it.
+/// Whether it is a scene whose elements are drawn as if they were in the list around it. They are covers singly.
 pub(crate) fn is_open(element: &Element) -> bool {
     let scene = element.scene();
     scene.is_some_and(|scene| scene.is_plain && scene.flex.is_none() && !scene.has_backdrop())
 }
 
-/// Whether its position in the middle of its time tells little about that in a transition.
-fn travels(footprint: &Footprint<'_>) -> bool {
-    let element = footprint.element;
-    element.offset_path().is_some() || element.common().animates(&[Aspect::Position])
+/// The frame of footage whose covers are wanted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Edge {
+    First,
+    Last,
 }
 
-/// A transition with its two sides.
-struct Join<'a> {
-    timeline: &'a Timeline,
-    all: &'a [Footprint<'a>],
-    passage: &'a Passage,
-    frames: Range<u64>,
-    from: &'a Footprint<'a>,
-    to: &'a Footprint<'a>,
+impl Edge {
+    pub(crate) fn of(self, frames: &Frames) -> u64 {
+        match self {
+            Self::First => frames.start,
+            Self::Last => frames.end.saturating_sub(1),
+        }
+    }
 }
 
-impl<'a> Join<'a> {
-    /// `candidates` are sorted from the bottom up.
-    fn covers(&self, candidates: &[&'a Footprint<'a>]) -> Vec<Cover> {
-        let mut covers = Vec::new();
-        let mut carried: Vec<(&Footprint<'_>, &Footprint<'_>)> = Vec::new();
-        for cover in candidates {
-            for side in [self.from, self.to] {
-                let Some(frames) = self.frames_with(cover, side) else {
-                    continue;
-                };
-                if self.is_covered_in_place(cover, side, candidates) {
-                    continue;
-                }
-                let Some(stays) = self.stays(cover, side, &carried) else {
-                    continue;
-                };
-                carried.push((cover, side));
-                covers.push(Cover {
-                    element: cover.element.index,
-                    side: side.element.index,
-                    frames,
-                    stays,
-                });
-            }
+/// Footage, or a scene of it, that shows one of its frames beyond that frame's own time.
+pub(crate) struct Subject<'a> {
+    pub(crate) footprint: &'a Footprint<'a>,
+    /// The part of the canvas that it takes.
+    pub(crate) edges: Edges,
+    pub(crate) edge: Edge,
+    /// That first or last frame.
+    pub(crate) frame: u64,
+    /// The frames that need its covers.
+    pub(crate) shown: Frames,
+}
+
+/// An element that paints over footage, or the box or scene that holds one.
+pub(crate) struct Cover<'a> {
+    pub(crate) footprint: &'a Footprint<'a>,
+    /// The bounds of what it paints.
+    pub(crate) edges: Edges,
+    /// The bare texts on it that do not outlast it.
+    pub(crate) texts: Vec<&'a Footprint<'a>>,
+}
+
+impl<'a> Cover<'a> {
+    fn new(stacking: &'a Stacking<'a>, footprint: &'a Footprint<'a>, frame: u64) -> Self {
+        let edges = stacking.hull(footprint, Kinds::COVER, &(frame..frame + 1));
+        let edges = edges.unwrap_or(footprint.reach);
+        let above = stacking.above(footprint);
+        let texts = stacking
+            .near(Kinds::TEXT, edges, &footprint.frames, above)
+            .filter(|text| text.frames.end <= footprint.frames.end)
+            .filter(|text| covers_most(edges, text.ink) || covers_most(edges, text.reach))
+            .filter(|text| !paints(text.element) && !is_captions(text.element));
+        Self {
+            footprint,
+            edges,
+            texts: texts
+                .map(|text| whole(stacking, text, footprint, Edge::Last))
+                .collect(),
         }
-        covers
     }
 
-    /// The frames in which `cover` goes with `side`, as far as times and stacking decide.
-    fn frames_with(&self, cover: &Footprint<'_>, side: &Footprint<'_>) -> Option<FrameRange> {
-        let (own, clip) = (&cover.frames, &side.frames);
-        let leaves = side.element.index == self.passage.from;
-        let edge = if leaves {
-            clip.end.checked_sub(1)?
+    /// Whether it is a filter, or has neither text nor video.
+    pub(crate) fn is_graphic(&self, stacking: &Stacking<'_>) -> bool {
+        is_graphic(stacking, self.footprint)
+    }
+
+    fn is_bare(&self, stacking: &Stacking<'_>) -> bool {
+        self.is_graphic(stacking) && self.texts.is_empty()
+    }
+
+    /// Whether it can take the place of `other`, as the next title does. A bare graphic gives way only to one that covers it.
+    fn replaces(&self, stacking: &Stacking<'_>, other: &Self) -> bool {
+        let (own, others) = (self.footprint.element, other.footprint.element);
+        let is_in_place = if other.is_bare(stacking) {
+            encloses(self.edges, other.edges)
+                && covers_most(other.edges, self.edges)
+                && alpha(own) >= alpha(others)
         } else {
-            clip.start
+            covers_most(self.edges, other.edges) || covers_most(other.edges, self.edges)
         };
-        if !own.contains(&edge) || cover.level < side.level || cover.is_part_of(side) {
-            return None;
-        }
-        let (is_from_start, is_to_end) = (own.start <= clip.start, own.end >= clip.end);
-        let is_overlap = *own == (self.to.frames.start..self.from.frames.end);
-        // One that outlasts its whole clip by less than the handle would lift within the transition.
-        let is_tied = if leaves {
-            own.end == clip.end && !is_overlap
-                || is_from_start && (own.end == clip.end || own.end < self.frames.end)
-        } else {
-            own.start == clip.start && !is_overlap
-                || is_to_end && (own.start == clip.start || own.start > self.frames.start)
-        };
-        let goes = (is_tied || self.is_raised_above(cover, side))
-            && self.is_reachable(cover.element, side.element)
-            && !(leaves && has_exit(self.timeline, cover.element, side.element));
-        let start = if is_from_start { 0 } else { own.start };
-        let end = if is_to_end { u64::MAX } else { own.end };
-        FrameRange::new(start.max(self.frames.start), end.min(self.frames.end)).filter(|_| goes)
+        discriminant(&own.kind) == discriminant(&others.kind)
+            && own.has_backdrop() == others.has_backdrop()
+            && is_in_place
     }
 
-    /// Whether the transition would lift `side` over `cover`. A stated `z_index` may do that, except to a redaction.
-    fn is_raised_above(&self, cover: &Footprint<'_>, side: &Footprint<'_>) -> bool {
-        let depth = side.level.len() - 1;
-        let transition = self.timeline.transition_of(self.passage);
-        cover.level.starts_with(&side.level[..depth])
-            && self.timeline.order_of(self.passage) > cover.level.get(depth).copied()
-            && (transition.is_some_and(|transition| transition.z_index.is_none())
-                || is_redaction(self.timeline, cover.element))
-    }
-
-    /// Whether both have one canvas, and no other transition takes `cover` meanwhile.
-    fn is_reachable(&self, cover: &Element, side: &Element) -> bool {
-        let timeline = self.timeline;
-        let Some([cover_branch, side_branch]) = timeline.stacked(cover, side) else {
-            return false;
-        };
-        let is_direct = |element, branch: &Element| {
-            let scenes = timeline.composition.ancestors(element);
-            scenes
-                .take_while(|scene| scene.index >= branch.index)
-                .all(is_open)
-        };
-        let is_taken = |part: &Element| {
-            timeline.passages.iter().any(|other| {
-                other.touches(part.index)
-                    && overlap(&(other.frames.start..other.frames.end), &self.frames)
-            })
-        };
-        let mut parts = timeline
-            .lineage(cover)
-            .take_while(|part| part.index >= cover_branch.index);
-        is_direct(cover, cover_branch) && is_direct(side, side_branch) && !parts.any(is_taken)
-    }
-
-    /// Whether `cover` is an inset image with a cover of its own that stays in place.
-    fn is_covered_in_place(
+    /// The first cover of `subject` that replaces this one before the frame `end`.
+    fn successor(
         &self,
-        cover: &Footprint<'_>,
-        side: &Footprint<'_>,
-        candidates: &[&Footprint<'_>],
+        stacking: &'a Stacking<'a>,
+        subject: &Footprint<'_>,
+        end: u64,
+    ) -> Option<Self> {
+        let own = &self.footprint.frames;
+        let later = above(stacking, subject, self.edges, &(own.end..end))
+            .filter(|next| next.frames.start > own.start)
+            .map(|next| whole(stacking, next, subject, Edge::Last));
+        let mut later = Vec::from_iter(later);
+        later.sort_by_key(|next| (next.frames.start, next.rank()));
+        later.dedup_by_key(|next| next.rank());
+        later
+            .into_iter()
+            .map(|next| Self::new(stacking, next, Edge::Last.of(&next.frames)))
+            .find(|next| next.replaces(stacking, self))
+    }
+
+    /// Whether an earlier cover of `subject` has its place in one of `frames`.
+    pub(crate) fn has_predecessor(
+        &self,
+        stacking: &'a Stacking<'a>,
+        subject: &Footprint<'_>,
+        frames: &Frames,
     ) -> bool {
-        cover.is_footage()
-            && !self.timeline.fills_canvas(cover.element)
-            && candidates.iter().any(|upper| {
-                overlap(&upper.frames, &self.frames)
-                    && overlap(&upper.frames, &cover.frames)
-                    && encloses(cover.ink, upper.bounds)
-                    && !encloses(upper.bounds, cover.ink)
-                    && upper.level > cover.level
-                    && self.frames_with(upper, side).is_none()
-            })
-    }
-
-    /// [`Cover::stays`]. `None`: it covers nothing of `side`. `carried` are the lower covers, with their sides.
-    fn stays(
-        &self,
-        cover: &Footprint<'_>,
-        side: &Footprint<'_>,
-        carried: &[(&Footprint<'_>, &Footprint<'_>)],
-    ) -> Option<bool> {
-        let is_filter = cover.element.has_backdrop();
-        let may_meet = |other: &Footprint<'_>, edges: Edges| {
-            travels(cover) || travels(other) || intersection(edges, cover.bounds).is_some()
-        };
-        let inside = || self.all.iter().filter(|other| other.is_part_of(side));
-        let subjects = || {
-            let with_side = carried
-                .iter()
-                .filter(|(_, own)| own.element.index == side.element.index);
-            inside()
-                .chain(with_side.map(|(lower, _)| *lower))
-                .filter(|other| other.is_footage() || is_filter && other.is_content())
-                .filter(|other| overlap(&other.frames, &cover.frames))
-        };
-        if !subjects().any(|subject| may_meet(subject, subject.bounds)) {
-            return None;
-        }
-        let during =
-            self.frames.start.max(cover.frames.start)..self.frames.end.min(cover.frames.end);
-        let is_floor = |other: &&Footprint<'_>| {
-            !travels(cover)
-                && encloses(other.ink, cover.bounds)
-                && other.frames.start <= during.start
-                && during.end <= other.frames.end
-        };
-        let floors = Vec::from_iter(inside().filter(is_floor));
-        let is_under_side = |other: &Footprint<'_>| {
-            let hides = |floor: &&Footprint<'_>| match floor.element.scene() {
-                Some(scene) => scene.background_color.a == u8::MAX,
-                None if is_filter => floor.opacity == Opacity::Opaque,
-                None => floor.conceals(other.ink),
-            };
-            other.level < side.level && floors.iter().any(hides)
-        };
-        let time = |frame| self.timeline.time_of(frame);
-        let (start, end) = (time(during.start), time(during.end));
-        let mut stays = false;
-        for other in self.all.iter().take_while(|one| one.level < cover.level) {
-            let is_exposed = other.is_content()
-                && may_meet(other, other.ink)
-                && start.max(other.drawn.0) < end.min(other.drawn.1)
-                && !other.is_part_of(self.from)
-                && !other.is_part_of(self.to)
-                && !is_under_side(other)
-                && !carried.iter().any(|(lower, _)| other.is_part_of(lower));
-            if is_exposed && other.opacity == Opacity::Opaque && other.level > side.level {
-                // It belongs to an inset.
-                (!is_floor(&other)).then_some(())?;
-            }
-            stays |= is_exposed;
-        }
-        (!stays || subjects().any(|subject| may_meet(subject, subject.ink))).then_some(stays)
+        let own = &self.footprint.frames;
+        above(stacking, subject, self.edges, frames)
+            .filter(|earlier| earlier.frames.start < own.start && earlier.frames.end < own.end)
+            .map(|earlier| whole(stacking, earlier, subject, Edge::Last))
+            .map(|earlier| Self::new(stacking, earlier, Edge::Last.of(&earlier.frames)))
+            .any(|earlier| earlier.replaces(stacking, self))
     }
 }
 
-/// Whether a motion removes `cover`: its own, or that of a group without `clip`.
-pub(crate) fn has_exit(timeline: &Timeline, cover: &Element, clip: &Element) -> bool {
-    let composition = &timeline.composition;
-    let groups_of = |element| {
-        let outer = |inner: &&Group| {
-            let mut groups = composition.groups.iter();
-            groups.find(|group| group.member_ids.contains(&inner.id))
-        };
-        std::iter::successors(composition.group_of(element), outer).take(composition.groups.len())
-    };
-    cover.visual().is_some_and(motions::has_exit)
-        || groups_of(cover).any(|group| {
-            group.animations.iter().any(motions::is_exit)
-                && groups_of(clip).all(|shared| shared.id != group.id)
+/// The bare texts on an element that end with it.
+pub(crate) fn texts_ending_with<'a>(
+    stacking: &'a Stacking<'a>,
+    element: &'a Footprint<'a>,
+) -> Vec<&'a Footprint<'a>> {
+    let mut texts = Cover::new(stacking, element, Edge::Last.of(&element.frames)).texts;
+    texts.retain(|text| text.frames.end == element.frames.end);
+    texts
+}
+
+/// Whether an element is a filter, or is or holds neither text nor video.
+pub(crate) fn is_graphic(stacking: &Stacking<'_>, footprint: &Footprint<'_>) -> bool {
+    let mut parts = stacking.parts(footprint).iter();
+    footprint.element.has_backdrop()
+        || !parts.any(|part| {
+            matches!(
+                part.element.kind,
+                ElementKind::Text(_) | ElementKind::Video(_)
+            )
         })
 }
 
-/// The covers of both sides of a transition.
-pub(crate) fn of_passage<'a>(
-    timeline: &'a Timeline,
-    passage: &'a Passage,
-) -> impl Iterator<Item = &'a Element> {
-    let frames = passage.frames.start..passage.frames.end;
-    let covers = timeline.covers.iter();
-    covers
-        .filter(move |cover| passage.touches(cover.side) && frames.contains(&cover.frames.start))
-        .filter_map(|cover| timeline.composition.elements.get(cover.element))
+/// The elements above `subject` that may paint within `edges` in one of `frames`, from the bottom up.
+pub(crate) fn above<'a>(
+    stacking: &'a Stacking<'a>,
+    subject: &Footprint<'_>,
+    edges: Edges,
+    frames: &Frames,
+) -> impl Iterator<Item = &'a Footprint<'a>> + use<'a> {
+    let near = stacking.near(Kinds::COVER, edges, frames, stacking.above(subject));
+    let frames = frames.clone();
+    near.filter(move |paint| overlap(&paint.frames, &frames))
 }
 
-/// Whether transitions draw `element` in `frame`, instead of its list.
-pub(crate) fn is_carried(
-    timeline: &Timeline,
-    element: &Element,
-    frame: FrameIndex,
-    view: View<'_>,
-) -> bool {
-    let mut own = timeline
-        .covers
-        .iter()
-        .filter(|cover| cover.element == element.index && cover.is_at(frame))
-        .peekable();
-    view.carries_covers && own.peek().is_some() && own.all(|cover| !cover.stays)
-}
-
-/// The layer that `draw` gives of the `side` of a transition, composited with its covers if it has any. `part` is the area of
-/// the transition, in pixels.
-pub(crate) fn with_covers(
-    timeline: &Timeline,
-    side: &Element,
-    frame: FrameIndex,
-    part: Rect,
-    view: View<'_>,
-    draw: impl Fn(View<'_>) -> Option<Layer>,
-) -> Option<Layer> {
-    let covers: Vec<&Element> = timeline
-        .covers
-        .iter()
-        .filter(|cover| view.carries_covers && cover.side == side.index && cover.is_at(frame))
-        .filter_map(|cover| timeline.composition.elements.get(cover.element))
-        .collect();
-    if covers.is_empty() {
-        return draw(view);
-    }
-    let at = timeline.time_of(frame.0);
-    let canvas = [0.0, 0.0, view.pixels().0, view.pixels().1];
-    let bounds = covers.iter().chain([&side]).filter_map(|element| {
-        let layer = timeline.viewed_layer(element, at, view)?;
-        Some(timeline.layer_bounds(element, &layer, at).unwrap_or(canvas))
+/// `part`, or the outermost box or isolated scene that shares an `edge` with it and does not hold `subject`.
+pub(crate) fn whole<'a>(
+    stacking: &'a Stacking<'a>,
+    part: &'a Footprint<'a>,
+    subject: &Footprint<'_>,
+    edge: Edge,
+) -> &'a Footprint<'a> {
+    let scenes = stacking.ancestors(part).take_while(|scene| {
+        !subject.is_part_of(scene) && edge.of(&scene.frames) == edge.of(&part.frames)
     });
-    let area = clipped(bounds.fold(of_rect(part), both), view.pixels());
-    let (inner, corner) = view.window(intersection(area, canvas)?);
-    let mut stack = Vec::from_iter(draw(inner).map(|layer| Placed::of(layer, Some(side.index))));
-    // A worker writes plans, so covers could form a cycle.
-    let mut cover_view = inner;
-    cover_view.carries_covers = false;
-    for cover in covers {
-        let Some((first, last)) = timeline.frames_of_element(cover) else {
+    let closed = scenes.filter(|scene| !is_open(scene.element));
+    closed.last().unwrap_or(part)
+}
+
+/// The covers of the frame of `subject`, from the bottom up. Footage among them that is then shown longer has its own too.
+pub(crate) fn of<'a>(stacking: &'a Stacking<'a>, subject: &Subject<'_>) -> Vec<Cover<'a>> {
+    let frame = subject.frame;
+    let mut edges = subject.edges;
+    let mut covers = BTreeMap::new();
+    for paint in above(stacking, subject.footprint, EVERYWHERE, &(frame..frame + 1)) {
+        let own = paint.reach_at(stacking.timeline, frame);
+        if !meet(own, edges) {
             continue;
-        };
-        let held = FrameIndex(frame.0.clamp(first, last));
-        let at = timeline.drawn_at(cover, at).unwrap_or(at);
-        stack.extend(timeline.nodes_of(cover, held, at, cover_view));
+        }
+        if paint.is_footage() && !spans(&paint.own, &subject.shown) {
+            edges = both(edges, own);
+        }
+        let cover = whole(stacking, paint, subject.footprint, subject.edge);
+        covers.insert(cover.rank(), cover);
     }
-    let outer = Layer {
-        transform: translation(corner),
-        ..Layer::plain(Content::Shape, inner.pixels())
-    };
-    with_nested(outer, timeline.finish(stack, Rgba::NOTHING, inner))
-}
-
-/// The shapes, images and filters above `clip` in the lists around its plain scenes, from the bottom up.
-pub(crate) fn outer<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
-    let scenes = timeline.composition.ancestors(clip);
-    around(timeline, scenes.take_while(|one| is_open(one)))
-}
-
-/// Those above each of `scenes` in its list.
-pub(crate) fn around<'a>(
-    timeline: &'a Timeline,
-    scenes: impl Iterator<Item = &'a Element>,
-) -> Vec<&'a Element> {
-    let composition = &timeline.composition;
-    let mut covers = Vec::new();
-    for scene in scenes {
-        let mut above = Vec::from_iter(composition.children(scene.common().parent));
-        above.retain(|other| {
-            other.is_visible()
-                && may_redact(other)
-                && !other.is_mask()
-                && !(other.is_footage() && timeline.fills_canvas(other))
-                && timeline.order(other) > timeline.order(scene)
-        });
-        above.sort_by_key(|other| timeline.order(other));
-        covers.append(&mut above);
-    }
+    let covers = covers.into_values();
     covers
+        .map(|cover| Cover::new(stacking, cover, frame))
+        .collect()
+}
+
+/// What must stay for `covers` to cover `subject` until `end`, and until when. The cover that replaces one, or that a
+/// transition leads to, stays instead.
+pub(crate) fn staying<'a>(
+    stacking: &'a Stacking<'a>,
+    subject: &Footprint<'_>,
+    mut covers: Vec<Cover<'a>>,
+    end: MediaTime,
+) -> Vec<(&'a Footprint<'a>, MediaTime)> {
+    let timeline = stacking.timeline;
+    let end_frame = timeline.frame_from(end);
+    let mut staying = Vec::new();
+    let mut seen = BTreeSet::new();
+    while let Some(cover) = covers.pop() {
+        let own = cover.footprint;
+        if own.frames.end >= end_frame || !seen.insert(own.rank()) {
+            continue;
+        }
+        let transition = std::iter::once(own)
+            .chain(stacking.ancestors(own))
+            .take_while(|part| !subject.is_part_of(part) && part.frames.end < end_frame)
+            .find_map(|part| Some((part, next_side(stacking, part)?)));
+        let until = if let Some((side, next)) = transition {
+            let paints = stacking.near(Kinds::COVER, cover.edges, &next.frames, next.parts.clone());
+            let paints = paints.map(|paint| whole(stacking, paint, subject, Edge::Last));
+            covers.extend(paints.map(|paint| Cover::new(stacking, paint, paint.frames.start)));
+            timeline.time_of(side.frames.end)
+        } else if let Some(next) = cover.successor(stacking, subject, end_frame) {
+            let start = timeline.time_of(next.footprint.frames.start);
+            let entered =
+                entrance_end(timeline, next.footprint.element).filter(|_| cover.is_bare(stacking));
+            covers.push(next);
+            entered.unwrap_or(start).min(end)
+        } else {
+            end
+        };
+        if timeline.frame_from(until) > own.frames.end {
+            let texts = cover.texts.into_iter();
+            let texts = texts.filter(|text| text.frames.end == own.frames.end);
+            staying.extend(texts.chain([own]).map(|part| (part, until)));
+        }
+    }
+    staying
+}
+
+/// The opacity that the request gives an element, with that of a shape's colour.
+fn alpha(element: &Element) -> f64 {
+    let of_fill = match &element.kind {
+        ElementKind::Shape(Shape {
+            fill: Fill::Solid(color),
+            ..
+        }) => f64::from(color.a) / 255.0,
+        _ => 1.0,
+    };
+    of_fill * element.visual().map_or(1.0, |visual| visual.opacity)
+}
+
+/// `None`: it has no entrance.
+fn entrance_end(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
+    let span = timeline.span(element)?;
+    let entrances = element.visual()?.motion.iter();
+    entrances
+        .filter(|motion| motion.kind.hides && !motions::is_exit(motion))
+        .map(|entrance| Moving::times_in(entrance, span, None))
+        .map(|(begin, duration)| begin + duration)
+        .max()
+}
+
+/// The element that a transition from `side` leads to.
+fn next_side<'a>(stacking: &'a Stacking<'a>, side: &Footprint<'_>) -> Option<&'a Footprint<'a>> {
+    let index = side.element.index;
+    let mut passages = stacking.passages_of(index).iter();
+    stacking.at(passages.find(|passage| passage.from == index)?.to)
+}
+
+/// Whether two elements are consecutive shots, or in such, and so overlap only for a change from one to the other.
+pub(crate) fn are_consecutive(
+    stacking: &Stacking<'_>,
+    one: &Footprint<'_>,
+    other: &Footprint<'_>,
+) -> bool {
+    let timeline = stacking.timeline;
+    let branches = timeline.stacked(one.element, other.element);
+    let Some([Some(one), Some(other)]) = branches.map(|both| both.map(|one| stacking.get(one)))
+    else {
+        return false;
+    };
+    let is_joined = |passage: &&Passage| passage.touches(other.element.index);
+    let together = shared(&one.frames, &other.frames).map_or(0, |frames| count(&frames));
+    let is_shot = |shot: &Footprint<'_>| {
+        (shot.is_footage() || shot.element.scene().is_some())
+            && timeline.fills_canvas(shot.element)
+            && 2 * together <= count(&shot.frames)
+    };
+    stacking
+        .passages_of(one.element.index)
+        .iter()
+        .any(is_joined)
+        || is_shot(one) && is_shot(other)
+}
+
+/// Whether `upper` is over a part of `lower` in some frame, other than in a change between consecutive shots.
+fn is_over(stacking: &Stacking<'_>, upper: &Footprint<'_>, lower: &Footprint<'_>) -> bool {
+    overlap(&upper.frames, &lower.frames)
+        && (upper.travels || lower.travels || meet(upper.reach, lower.reach))
+        && !are_consecutive(stacking, upper, lower)
+}
+
+/// The elements of `kinds` that are over `element` in some frame.
+pub(crate) fn over<'a>(
+    stacking: &'a Stacking<'a>,
+    element: &Element,
+    kinds: Kinds,
+) -> impl Iterator<Item = &'a Footprint<'a>> + use<'a> {
+    stacking.get(element).into_iter().flat_map(move |own| {
+        let near = stacking.near(kinds, EVERYWHERE, &own.frames, stacking.above(own));
+        near.filter(move |upper| is_over(stacking, upper, own))
+    })
+}
+
+/// Whether a cover or an inverted mask hides a part of `element` in some frame.
+pub(crate) fn is_covered(stacking: &Stacking<'_>, element: &Element) -> bool {
+    let has_hole = |part: &Element| {
+        let visual = part.visual();
+        visual.is_some_and(|visual| visual.mask.is_some() && visual.mask_mode.is_inverted())
+    };
+    stacking.timeline.lineage(element).any(has_hole)
+        || over(stacking, element, Kinds::COVER).next().is_some()
+}
+
+/// Whether `element` is a cover, or holds one, and is over footage in some frame.
+pub(crate) fn is_over_footage(stacking: &Stacking<'_>, element: &Element) -> bool {
+    stacking.get(element).is_some_and(|own| {
+        let mut parts = stacking.parts(own).iter();
+        let mut below = stacking.near(Kinds::FOOTAGE, EVERYWHERE, &own.frames, 0..own.rank());
+        parts.any(|part| stacking.is(part, Kinds::COVER))
+            && below.any(|lower| is_over(stacking, own, lower))
+    })
+}
+
+/// Whether a motion removes `element`: its own, or that of a group.
+pub(crate) fn has_exit(timeline: &Timeline, element: &Element) -> bool {
+    let groups = &timeline.composition.groups;
+    let outer = |inner: &&Group| {
+        groups
+            .iter()
+            .find(|group| group.member_ids.contains(&inner.id))
+    };
+    let own = std::iter::successors(timeline.composition.group_of(element), outer);
+    element.visual().is_some_and(motions::has_exit)
+        || own
+            .take(groups.len())
+            .any(|group| group.animations.iter().any(motions::is_exit))
 }
 
 /// The `shots` that a transition without IDs may join, less those that cover another one throughout.
 pub(crate) fn without_covers<'a>(timeline: &Timeline, shots: &[&'a Element]) -> Vec<&'a Element> {
-    let frames = Vec::from_iter(shots.iter().map(|shot| {
+    let frames_of = |shot: &Element| {
         let (start, end) = timeline.span(shot)?;
         Some(timeline.frame_from(start)..timeline.frame_from(end))
-    }));
+    };
     let bounds = |element: &Element| {
         let placement = timeline.placement(element)?;
         let (width, height) = placement.size;
         Some(placement.bounds(timeline.canvas_of(element), [0.0, 0.0, width, height]))
     };
-    let is_over = |upper: usize, lower: usize| {
-        let (own, clip) = (frames[upper].as_ref()?, frames[lower].as_ref()?);
-        let (upper, lower) = (shots[upper], shots[lower]);
-        let is_longer = own.start <= clip.start && clip.end <= own.end;
-        let is_cover = (own == clip || is_longer && !upper.is_footage())
-            && may_redact(upper)
-            && timeline.order(upper) > timeline.order(lower);
-        is_cover.then(|| intersection(bounds(upper)?, bounds(lower)?))?
-    };
-    let all = 0..shots.len();
-    let footage = Vec::from_iter(all.clone().filter(|index| shots[*index].is_footage()));
-    all.filter(|upper| {
-        footage
+    let footage = shots.iter().filter(|shot| shot.is_footage());
+    let footage =
+        footage.filter_map(|shot| Some((frames_of(shot)?, timeline.order(shot)?, bounds(shot)?)));
+    let mut footage = Vec::from_iter(footage);
+    footage.sort_by_key(|(frames, order, _)| (frames.start, *order));
+    let is_cover = |upper: &Element| {
+        let is_carried = !timeline.composition.is_hosted()
+            || !matches!(upper.kind, ElementKind::Video(_) | ElementKind::Scene(_));
+        ((paints(upper) || upper.scene().is_some()) && is_carried).then_some(())?;
+        // A scene or footage that outlasts a shot may be a shot itself.
+        let may_outlast = upper.look().is_none();
+        let (own, level, edges) = (frames_of(upper)?, timeline.order(upper)?, bounds(upper)?);
+        let first = footage.partition_point(|(frames, ..)| frames.start < own.start);
+        let latest_start = if may_outlast { own.end } else { own.start };
+        let mut within = footage[first..]
             .iter()
-            .all(|lower| is_over(*upper, *lower).is_none())
-    })
-    .map(|index| shots[index])
-    .collect()
+            .take_while(|(frames, ..)| frames.start <= latest_start);
+        Some(within.any(|(frames, order, lower)| {
+            (*frames == own || may_outlast && spans(&own, frames))
+                && *order < level
+                && intersection(edges, *lower).is_some()
+        }))
+    };
+    let shots = shots.iter().copied();
+    shots.filter(|shot| is_cover(shot) != Some(true)).collect()
 }

@@ -136,10 +136,13 @@ fn whole_frames(kept: &[Span], step: Ratio<i128>) -> (Vec<Span>, MediaTime) {
 }
 
 /// The parts of the sorted, disjoint `spans` that no hole covers.
-pub(crate) fn without(spans: &[Span], mut holes: Vec<Span>) -> Vec<Span> {
+pub(crate) fn without<T: Copy + Ord>(spans: &[(T, T)], mut holes: Vec<(T, T)>) -> Vec<(T, T)> {
+    let Some(&(mut covered, _)) = spans.first() else {
+        return Vec::new();
+    };
     holes.sort_unstable();
-    let (mut left, mut holes, mut covered) =
-        (Vec::new(), holes.into_iter().peekable(), MediaTime::ZERO);
+    let mut holes = holes.into_iter().peekable();
+    let mut left = Vec::new();
     for &(start, end) in spans {
         covered = covered.max(start);
         while let Some((from, to)) = holes.next_if(|(from, _)| *from < end) {

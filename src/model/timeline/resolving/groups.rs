@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use shaders::pose::{Distortion, Pose};
 
+use super::hold;
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Group, Point, StackAlign, StackDirection, StackLayout};
 use crate::scene::Homography;
@@ -154,10 +155,12 @@ impl Timeline {
                     boxes, drawn, span, ..
                 },
             ) = (groups.get(member.group)?, member.extent);
+            let exit_delay = hold::delay_of_group(self, element, span.1);
             let moving = Moving {
                 motions: &group.animations,
                 animations: &self.composition.custom_animations,
                 span,
+                exit_delay,
                 output_end: self.cut_end(element),
                 focus: None,
                 centres_focus: false,

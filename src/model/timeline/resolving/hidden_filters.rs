@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::cuts::{Span, without};
-use crate::composition::time::MediaTime;
+use super::cuts::Span;
 use crate::composition::{Element, Warning, WarningCode};
 use crate::timeline::Timeline;
 use crate::timeline::checking::backdrops::is_redaction;
 use crate::timeline::checking::footprint::{
-    Footprint, Opacity, covers_most, encloses, footprints, overlap, shared,
+    Footprint, Frames, Opacity, count, covers_most, encloses, overlap, shared, without,
 };
+use crate::timeline::checking::stacking::{Kinds, Stacking};
 use crate::timeline::evaluating::stack::Order;
 
 /// A filter rises past one element at a time, so that it stays below a cutaway. This bounds the work: the last step passes
@@ -23,9 +23,15 @@ pub(crate) fn raise(timeline: &Timeline) -> (BTreeMap<usize, usize>, Vec<Warning
     if !elements.iter().any(Element::has_backdrop) {
         return (raised, failures);
     }
-    let all = footprints(timeline);
-    for footprint in all.iter().filter(|one| one.element.has_backdrop()) {
-        let mut filter = Filter::new(timeline, footprint, &all);
+    let stacking = Stacking::of(timeline);
+    let filters = Vec::from_iter(
+        stacking
+            .all()
+            .iter()
+            .filter(|one| one.element.has_backdrop()),
+    );
+    for footprint in &filters {
+        let mut filter = Filter::new(&stacking, footprint, stacking.share_of(filters.len()));
         for step in 1..=MAX_STEPS {
             let mut hiding = filter.hiding();
             hiding.retain(|footage| filter.can_pass(footage));
@@ -47,7 +53,9 @@ pub(crate) fn raise(timeline: &Timeline) -> (BTreeMap<usize, usize>, Vec<Warning
         }
         let fixed = filter.hiding().into_iter();
         failures.extend(fixed.rev().find_map(|footage| {
-            let span = shared(footage.own, footprint.own).filter(|_| !filter.can_pass(footage))?;
+            let frames =
+                shared(&footage.own, &footprint.own).filter(|_| !filter.can_pass(footage))?;
+            let span = (timeline.time_of(frames.start), timeline.time_of(frames.end));
             failure(timeline, footprint.element, footage.element, span)
         }));
     }
@@ -97,21 +105,26 @@ struct Filter<'a> {
 }
 
 impl<'a> Filter<'a> {
-    fn new(timeline: &'a Timeline, footprint: &'a Footprint<'a>, all: &'a [Footprint<'a>]) -> Self {
-        let is_near = |other: &&Footprint<'_>| {
-            let scene = other.element.scene();
-            !other.element.has_backdrop()
-                && scene.is_none_or(|scene| scene.background_color.a > 0)
-                && !other.is_part_of(footprint)
-                && other.touches(footprint.bounds)
-                && shared(other.own, footprint.own).is_some()
+    /// It is compared with at most `limit` of the nearest elements on either side, and of the topmost.
+    fn new(stacking: &'a Stacking<'a>, footprint: &'a Footprint<'a>, limit: usize) -> Self {
+        let timeline = stacking.timeline;
+        let near = |ranks| {
+            let near = stacking.near(Kinds::DRAWN, footprint.bounds, &footprint.own, ranks);
+            near.filter(|other| {
+                other.touches(footprint.bounds) && overlap(&other.own, &footprint.own)
+            })
         };
+        let mut above = near(stacking.above(footprint));
+        let mut near = Vec::from_iter(near(0..footprint.rank()).rev().take(limit));
+        near.extend(above.by_ref().take(limit));
+        near.extend(above.rev().take(limit));
+        near.sort_by_key(|other| other.rank());
         Self {
             timeline,
             footprint,
             is_redaction: is_redaction(timeline, footprint.element),
             level: footprint.level.clone(),
-            near: all.iter().filter(is_near).collect(),
+            near,
         }
     }
 
@@ -134,26 +147,25 @@ impl<'a> Filter<'a> {
         let (below, above) = self.near.split_at(lower);
         let mut hiding = above.to_vec();
         hiding.retain(|other| other.is_footage() && self.is_hidden_by(other, below));
-        let own = self.footprint.own;
-        let mut visible = without(&[own], hiding.iter().map(|other| other.own).collect());
-        if visible.is_empty() {
+        let own = std::slice::from_ref(&self.footprint.own);
+        let mut visible = without(own, hiding.iter().map(|other| other.own.clone()));
+        if visible.is_empty() || hiding.is_empty() {
             return hiding;
         }
-        let length = |sum, (start, end): &Span| sum + *end - *start;
-        let shown = visible.iter().fold(MediaTime::ZERO, length);
-        let is_mostly_hidden = shown + shown < own.1 - own.0;
+        let shown: u64 = visible.iter().map(count).sum();
+        let is_mostly_hidden = 2 * shown < count(&self.footprint.own);
         // A cutaway interrupts the footage that the filter covers at other times.
         let mut covered = Vec::new();
         for footage in below.iter().rev().filter(|other| other.is_content()) {
-            let rest = without(&visible, vec![footage.own]);
-            covered.extend((rest != visible).then_some(footage.own));
+            let rest = without(&visible, [footage.own.clone()]);
+            covered.extend((rest != visible).then(|| footage.own.clone()));
             visible = rest;
         }
-        let uncovered = without(&[own], covered);
+        let uncovered = without(own, covered);
         hiding.retain(|footage| {
             let is_cutaway = uncovered
                 .iter()
-                .all(|span| shared(*span, footage.own).is_none());
+                .all(|frames: &Frames| !overlap(frames, &footage.own));
             self.is_redaction && (!is_cutaway || is_mostly_hidden && self.can_pass(footage))
         });
         hiding
@@ -162,8 +174,12 @@ impl<'a> Filter<'a> {
     /// Whether the filter seems meant for `footage`, rather than for what is `below` it.
     fn is_hidden_by(&self, footage: &Footprint<'_>, below: &[&Footprint<'_>]) -> bool {
         let bounds = self.footprint.bounds;
-        let mut below = below.to_vec();
-        below.retain(|other| overlap(&other.frames, &footage.frames));
+        let below = || {
+            below
+                .iter()
+                .rev()
+                .filter(|other| overlap(&other.frames, &footage.frames))
+        };
         let is_in_scene = |other: &&Footprint<'_>| {
             let depth = |one: &Footprint<'_>| {
                 let levels = one.level.iter().zip(&self.level);
@@ -172,15 +188,17 @@ impl<'a> Filter<'a> {
             other.is_content() && depth(other) > depth(footage)
         };
         // A scene that holds both the filter and its subject is hidden as a whole.
-        if below.iter().any(is_in_scene) || !self.is_redaction && !self.shares_list(footage) {
+        if self.level.len() > 1 && below().any(is_in_scene)
+            || !self.is_redaction && !self.shares_list(footage)
+        {
             return false;
         }
         let (width, height) = self.timeline.canvas();
         let background = self.timeline.background.map(|_| [0.0, 0.0, width, height]);
-        if self.is_redaction && below.is_empty() && background.is_none() {
+        if self.is_redaction && below().next().is_none() && background.is_none() {
             return true;
         }
-        let lower = below.iter().rfind(|other| other.is_footage());
+        let lower = below().find(|other| other.is_footage());
         let lower = lower.map(|other| other.ink).or(background);
         let is_enclosed = encloses(footage.ink, bounds);
         // Such as the blurred background of a portrait video.

@@ -1,14 +1,298 @@
-//! Held elements: how long a video with `hold` lasts, and what stays with a held frame.
+//! Elements that are shown beyond their own end: a video with `hold`, and what stays with a held frame.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::discriminant;
 
+use serde::{Deserialize, Serialize};
+
+use super::covers::{self, Edge, Subject};
+use super::cuts::Span;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind};
+use crate::composition::{Clip, Element, ElementKind, RelativeDuration};
 use crate::timeline::Timeline;
-use crate::timeline::evaluating::drawn::{Edges, intersection};
-use crate::timeline::evaluating::scenes::may_redact;
-use crate::timeline::evaluating::{layout, motions};
+use crate::timeline::checking::footprint::spans;
+use crate::timeline::checking::stacking::{Kinds, Stacking};
+use crate::timeline::evaluating::motions::{self, ExitDelay, Moving};
+use crate::timeline::evaluating::span::rounding_gap;
+
+/// What an element's motions do while it is held. Of two, the later one applies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Motions {
+    /// They keep their last state, and a video plays on. The hold only closes a rounding gap.
+    Frozen,
+    /// Its exits move to the end of the hold, and its other motions keep their times.
+    ExitDelayed,
+    /// They span the hold, as with `"hold": true`.
+    Stretched,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Hold {
+    pub(crate) until: MediaTime,
+    pub(crate) motions: Motions,
+}
+
+/// The holds that the request does not state, by element index. None changes the time of another element.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct HeldElements(BTreeMap<usize, Hold>);
+
+/// The time in which an element repeats its last frame.
+#[derive(Clone, Copy)]
+pub(crate) struct Repeat {
+    /// That frame.
+    pub(crate) frame: u64,
+    pub(crate) until: MediaTime,
+}
+
+impl HeldElements {
+    pub(crate) fn get(&self, element: &Element) -> Option<Hold> {
+        self.0.get(&element.index).copied()
+    }
+
+    /// The end of a hold that the element's motions span.
+    pub(crate) fn stretched_end(&self, element: &Element) -> Option<MediaTime> {
+        let hold = self.get(element)?;
+        (hold.motions == Motions::Stretched).then_some(hold.until)
+    }
+
+    /// An element's span with its hold. A held scene shows only the elements that are held with it.
+    pub(crate) fn span(&self, timeline: &Timeline, element: &Element) -> Option<Span> {
+        let (start, end) = timeline.own_span(element)?;
+        if self.0.is_empty() {
+            return Some((start, end));
+        }
+        if let Some(hold) = self.get(element) {
+            return Some((start, hold.until));
+        }
+        let scenes = timeline.composition.ancestors(element);
+        let cuts = scenes
+            .filter(|scene| self.get(scene).is_some())
+            .filter_map(|scene| Some(timeline.own_span(scene)?.1));
+        Some((start, cuts.fold(end, Ord::min)))
+    }
+
+    /// When an element ends or has left, or one of its scenes does.
+    pub(crate) fn shown_until(&self, timeline: &Timeline, element: &Element) -> Option<MediaTime> {
+        let end = |part: &Element| {
+            let (_, end) = self.span(timeline, part)?;
+            let is_delayed = self
+                .get(part)
+                .is_some_and(|hold| hold.motions == Motions::ExitDelayed);
+            let exit = exit_end(timeline, part).filter(|_| !is_delayed);
+            Some(exit.map_or(end, |exit| exit.min(end)))
+        };
+        timeline.lineage(element).map(end).min()?
+    }
+
+    /// `None`: it repeats no frame.
+    pub(crate) fn repeat(&self, timeline: &Timeline, element: &Element) -> Option<Repeat> {
+        let until = self.shown_until(timeline, element)?;
+        let own_ends = timeline
+            .lineage(element)
+            .filter_map(|part| own_end(timeline, part));
+        let end = own_ends.chain(played_end(timeline, element)).min()?;
+        let first = timeline.frame_from(element.common().time);
+        let frame = timeline.frame_from(end).saturating_sub(1).max(first);
+        (element.is_visible() && frame + 1 < timeline.frame_from(until))
+            .then_some(Repeat { frame, until })
+    }
+
+    /// Whether `frame` has an element that a hold can keep.
+    fn has(&self, timeline: &Timeline, element: &Element, frame: u64) -> bool {
+        let frames = timeline
+            .frame_span(element)
+            .zip(self.shown_until(timeline, element));
+        element.is_visible()
+            && element.visual().is_some()
+            && !is_captions(element)
+            && frames.is_some_and(|((start, _), end)| {
+                (timeline.frame_from(start)..timeline.frame_from(end)).contains(&frame)
+            })
+    }
+
+    fn insert(&mut self, element: &Element, hold: Hold) {
+        let own = self.0.entry(element.index).or_insert(hold);
+        own.until = own.until.max(hold.until);
+        own.motions = own.motions.max(hold.motions);
+    }
+
+    /// Holds an element, with all that its last frame shows. So it does with the boxes and isolated scenes around it that
+    /// would end earlier; a plain scene stays only for this element.
+    pub(crate) fn extend(&mut self, timeline: &Timeline, element: &Element, hold: Hold) {
+        self.extend_with(timeline, element, hold, |_| true);
+    }
+
+    /// The same, with only those elements of scenes that it `keeps`.
+    pub(crate) fn extend_with(
+        &mut self,
+        timeline: &Timeline,
+        element: &Element,
+        hold: Hold,
+        keeps: impl Fn(&Element) -> bool,
+    ) {
+        let of_others = Hold {
+            motions: hold.motions.min(Motions::ExitDelayed),
+            ..hold
+        };
+        let lineage = Vec::from_iter(timeline.lineage(element));
+        for part in lineage.into_iter().rev() {
+            let end = self.shown_until(timeline, part);
+            let Some(end) = end.filter(|end| *end < hold.until) else {
+                continue;
+            };
+            let last = timeline.frame_from(end).saturating_sub(1);
+            let is_own = part.index == element.index;
+            let mut shown = vec![part];
+            let mut next = usize::from(!is_own && covers::is_open(part));
+            while let Some(scene) = shown.get(next).map(|scene| scene.index) {
+                let children = timeline.composition.children(Some(scene));
+                shown.extend(
+                    children.filter(|child| keeps(child) && self.has(timeline, child, last)),
+                );
+                next += 1;
+            }
+            for one in shown {
+                self.insert(
+                    one,
+                    if one.index == element.index {
+                        hold
+                    } else {
+                        of_others
+                    },
+                );
+            }
+        }
+    }
+}
+
+/// The elements that stay a frame or more beyond their end without being asked to, each with its new end.
+pub(crate) fn extended(timeline: &Timeline) -> impl Iterator<Item = (&Element, MediaTime)> {
+    timeline.holds.0.iter().filter_map(|(index, hold)| {
+        let element = timeline.composition.elements.get(*index)?;
+        let end = own_end(timeline, element)?;
+        let is_longer = timeline.frame_from(end) < timeline.frame_from(hold.until);
+        (is_longer && hold.motions != Motions::Frozen).then_some((element, hold.until))
+    })
+}
+
+/// Captions belong to the speech, not to the frame.
+pub(crate) fn is_captions(element: &Element) -> bool {
+    matches!(&element.kind, ElementKind::Text(text) if text.style.has_pages())
+}
+
+/// The end of the first exit that has a `time` of its own.
+fn exit_end(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
+    let exits = element.visual()?.motion.iter();
+    exits
+        .filter(|motion| motions::is_exit(motion) && motion.time.is_some() && !motion.repeats)
+        .filter_map(|exit| Some(Moving::times_in(exit, timeline.own_span(element)?, None)))
+        .map(|(begin, duration)| begin + duration)
+        .min()
+}
+
+/// When an element that is not held ends, or has left.
+fn own_end(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
+    let (_, end) = timeline.own_span(element)?;
+    Some(exit_end(timeline, element).map_or(end, |exit| exit.min(end)))
+}
+
+/// When a video has played its last frame. `None`: it is none, or has no last frame.
+fn played_end(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
+    let ElementKind::Video(video) = &element.kind else {
+        return None;
+    };
+    let clip = &video.clip;
+    if video.freeze_at.is_some() || clip.repeats {
+        return None;
+    }
+    let mut out_point = timeline.out_point(element, clip)?;
+    // The audio track or `out_point` may end later than the video track.
+    if !element.refuses_hold() {
+        let track = timeline.source_of(element.index)?.1.video.as_ref()?;
+        out_point = out_point.min(timeline.cut(element, MediaTime::from_nanos(track.frames.end())));
+    }
+    let trimmed = (out_point - timeline.in_point(element, clip)).max(MediaTime::ZERO);
+    Some(video.common.time + timeline.elapsed(element, clip, trimmed))
+}
+
+/// Whether a stated or automatic hold has stopped a clip before its end, so that it has no handle there.
+pub(crate) fn has_stopped(timeline: &Timeline, element: &Element) -> bool {
+    (element.has_hold() || timeline.holds.stretched_end(element).is_some())
+        && timeline.holds.repeat(timeline, element).is_some()
+}
+
+/// The time at which a video is sampled. One that is held, or stays with a held frame, freezes, or it would show what was trimmed off.
+pub(crate) fn frozen_time(timeline: &Timeline, video: &Element, at: MediaTime) -> MediaTime {
+    let last = |part: &Element| {
+        timeline
+            .holds
+            .get(part)
+            .filter(|hold| hold.motions != Motions::Frozen)?;
+        let frame = timeline.frame_from(own_end(timeline, part)?);
+        Some(
+            timeline
+                .time_of(frame.saturating_sub(1))
+                .max(part.common().time),
+        )
+    };
+    timeline.lineage(video).filter_map(last).fold(at, Ord::min)
+}
+
+/// The time at which an element's keyframes are sampled. They stop where it stays with a held frame, or it could move off that.
+pub(crate) fn keyframe_time(timeline: &Timeline, element: &Element, at: MediaTime) -> MediaTime {
+    match timeline.holds.get(element) {
+        Some(hold) if hold.motions == Motions::ExitDelayed => {
+            let ends = timeline
+                .lineage(element)
+                .filter_map(|part| own_end(timeline, part));
+            ends.fold(at, Ord::min)
+        }
+        _ => at,
+    }
+}
+
+/// The span of an element's motions, and by how much a hold delays its exits.
+pub(crate) fn motion_span(
+    timeline: &Timeline,
+    element: &Element,
+) -> Option<(Span, Option<ExitDelay>)> {
+    let (start, end) = timeline.own_span(element)?;
+    let Some(hold) = timeline
+        .holds
+        .get(element)
+        .filter(|hold| hold.motions != Motions::Frozen)
+    else {
+        return Some(((start, end), None));
+    };
+    let delay = ExitDelay {
+        own_end: end,
+        by: delay(timeline, element, own_end(timeline, element)?, hold),
+    };
+    Some((
+        (start, hold.until),
+        (hold.motions == Motions::ExitDelayed).then_some(delay),
+    ))
+}
+
+/// The same for the exits of a group that ends at `own_end`, as far as they move `member`.
+pub(crate) fn delay_of_group(
+    timeline: &Timeline,
+    member: &Element,
+    own_end: MediaTime,
+) -> Option<ExitDelay> {
+    let hold = timeline
+        .holds
+        .get(member)
+        .filter(|hold| hold.motions != Motions::Frozen)?;
+    let by = delay(timeline, member, own_end, hold);
+    Some(ExitDelay { own_end, by })
+}
+
+/// By how much `hold` outlasts exits that end at `end`, or with the element's scene.
+fn delay(timeline: &Timeline, element: &Element, end: MediaTime, hold: Hold) -> MediaTime {
+    let end = timeline.cut_end(element).map_or(end, |cut| cut.min(end));
+    (hold.until - end).max(MediaTime::ZERO)
+}
 
 /// The durations of the holding clips that have none, by element index. All other times must be resolved.
 pub(crate) fn open_durations(
@@ -19,7 +303,11 @@ pub(crate) fn open_durations(
     if !composition.elements.iter().any(Element::has_open_hold) {
         return BTreeMap::new();
     }
-    let successors = timeline.successors();
+    let mut successors = BTreeMap::new();
+    for (from, start) in timeline.successors() {
+        let earliest = successors.entry(from).or_insert(start);
+        *earliest = start.min(*earliest);
+    }
     let duration = |clip: &Element| {
         let (start, played_end) = timeline.span(clip)?;
         let list_end = match composition.parent(clip) {
@@ -27,9 +315,8 @@ pub(crate) fn open_durations(
             None => output_end,
         };
         let end = successors
-            .iter()
-            .filter(|(from, _)| *from == clip.index)
-            .fold(list_end, |end, (_, next)| end.min(*next));
+            .get(&clip.index)
+            .map_or(list_end, |next| list_end.min(*next));
         Some((clip.index, end.max(played_end) - start))
     };
     let elements = composition.elements.iter();
@@ -39,237 +326,177 @@ pub(crate) fn open_durations(
         .collect()
 }
 
-/// The time of the first output frame in which an element is held, if it lasts that long.
-pub(crate) fn start(timeline: &Timeline, element: &Element) -> Option<MediaTime> {
-    let played_end = match &element.kind {
-        ElementKind::Video(video) if video.hold && video.freeze_at.is_none() => {
-            let clip = &video.clip;
-            // The audio track or `out_point` may end later than the video track.
-            let track = timeline.source_of(element.index)?.1.video.as_ref()?;
-            let track_end = timeline.cut(element, MediaTime::from_nanos(track.frames.end()));
-            let trimmed = timeline.out_point(element, clip)?.min(track_end)
-                - timeline.in_point(element, clip);
-            let played = timeline.elapsed(element, clip, trimmed.max(MediaTime::ZERO));
-            (video.common.time + played).min(timeline.own_span(element)?.1)
-        }
-        _ if timeline.auto_holds.contains_key(&element.index) => timeline.own_span(element)?.1,
-        _ => return None,
-    };
-    let (start, end) = timeline.span(element)?;
-    let frame = timeline
-        .frame_from(played_end)
-        .max(timeline.frame_from(start) + 1);
-    (frame < timeline.frame_from(end)).then(|| timeline.time_of(frame))
+/// An element that holds its last frame until another one ends, if that is at most `max_gap` later.
+pub(crate) struct OpenEnd {
+    element: usize,
+    until: usize,
+    max_gap: MediaTime,
 }
 
-/// Until when the elements over a held frame stay, by index. Any of them may redact it.
-pub(crate) fn covers(timeline: &Timeline) -> BTreeMap<usize, MediaTime> {
-    let elements = timeline.composition.elements.iter();
-    let mut ends = BTreeMap::new();
-    for clip in elements.filter(|one| one.is_visible() && !one.is_mask()) {
-        let Some(held) = start(timeline, clip) else {
-            continue;
+/// The videos and scenes without a `duration` of their own, and the equal shares of another element. Resolving relative
+/// times gives them a duration.
+pub(crate) fn open_ends(timeline: &Timeline) -> Vec<OpenEnd> {
+    let composition = &timeline.composition;
+    let open_end = |element: &Element| {
+        let common = element.common();
+        let (until, max_gap) = match &common.relative_duration {
+            // The start of each share may snap back to a frame.
+            Some(RelativeDuration::Of(share))
+                if share.factor < 1.0 && share.offset == 0.0 && element.look().is_some() =>
+            {
+                let shares = (1.0 / share.factor).min(composition.elements.len() as f64);
+                (
+                    composition.element(&share.of)?.index,
+                    rounding_gap().times(shares),
+                )
+            }
+            None if common.duration.is_none()
+                && matches!(element.kind, ElementKind::Video(_) | ElementKind::Scene(_)) =>
+            {
+                (common.parent?, Clip::max_hold() + rounding_gap())
+            }
+            _ => return None,
         };
-        let Some((_, end)) = timeline.held_span(clip) else {
-            continue;
-        };
-        extend_covers(timeline, clip, held - timeline.time_of(1), end, &mut ends);
-    }
-    ends
-}
-
-/// Lets the elements over the frame of `clip` at `last` stay until `end`, or until others replace them.
-pub(crate) fn extend_covers(
-    timeline: &Timeline,
-    clip: &Element,
-    last: MediaTime,
-    end: MediaTime,
-    ends: &mut BTreeMap<usize, MediaTime>,
-) {
-    let mut pending = covers_of(timeline, clip, last);
-    if pending.is_empty() {
-        return;
-    }
-    let later = later_overlays(timeline, clip, last, end);
-    let mut seen = BTreeSet::new();
-    while let Some(cover) = pending.pop() {
-        if seen.insert(cover.element.index) {
-            let next = later.iter().find(|next| next.replaces(&cover));
-            let until = next.map_or(end, |next| next.start);
-            extend(timeline, cover.element, until, ends);
-            pending.extend(next);
-        }
-    }
-}
-
-/// Lets an element stay until `end`, with all that its last frame shows.
-pub(crate) fn extend(
-    timeline: &Timeline,
-    element: &Element,
-    end: MediaTime,
-    ends: &mut BTreeMap<usize, MediaTime>,
-) {
-    let Some((_, own_end)) = timeline.held_span(element).filter(|span| span.1 < end) else {
-        return;
-    };
-    let last = timeline.time_of(timeline.frame_from(own_end).saturating_sub(1));
-    let mut pending = vec![element];
-    while let Some(part) = pending.pop() {
-        if is_captions(part) || !stays(timeline, part, last) {
-            continue;
-        }
-        if timeline.held_span(part).is_some_and(|span| span.1 < end) {
-            let latest = ends.entry(part.index).or_insert(end);
-            *latest = end.max(*latest);
-        }
-        pending.extend(timeline.composition.children(Some(part.index)));
-    }
-}
-
-/// Captions belong to the speech, not to the frame.
-pub(crate) fn is_captions(element: &Element) -> bool {
-    matches!(&element.kind, ElementKind::Text(text) if text.style.has_pages())
-}
-
-/// An element above a holding clip.
-#[derive(Clone, Copy)]
-struct Overlay<'a> {
-    element: &'a Element,
-    bounds: Edges,
-    start: MediaTime,
-    end: MediaTime,
-}
-
-impl<'a> Overlay<'a> {
-    fn at(timeline: &Timeline, element: &'a Element, at: MediaTime) -> Option<Self> {
-        let (start, end) = timeline.held_span(element)?;
-        Some(Self {
-            element,
-            bounds: bounds(timeline, element, timeline.drawn_at(element, at)?)?,
-            start,
-            end,
+        common.visible.then_some(OpenEnd {
+            element: element.index,
+            until,
+            max_gap,
         })
-    }
-
-    /// Whether it is the next title or slide in the place of `earlier`, which must not stay on top of it.
-    fn replaces(&self, earlier: &Self) -> bool {
-        let area = |[left, top, right, bottom]: Edges| (right - left) * (bottom - top);
-        let Some(shared) = intersection(self.bounds, earlier.bounds).map(area) else {
-            return false;
-        };
-        let is_alike = match (&earlier.element.kind, &self.element.kind) {
-            (ElementKind::Text(old), ElementKind::Text(new)) => {
-                new.style.background || !old.style.background
-            }
-            (old, new) => {
-                let min_share = if may_redact(earlier.element) {
-                    0.999
-                } else {
-                    0.5
-                };
-                discriminant(old) == discriminant(new)
-                    && earlier.element.has_backdrop() == self.element.has_backdrop()
-                    && shared > min_share * area(earlier.bounds)
-                    && shared > 0.5 * area(self.bounds)
-            }
-        };
-        is_alike && self.start > earlier.start && self.end > earlier.end
-    }
+    };
+    composition.elements.iter().filter_map(open_end).collect()
 }
 
-/// The siblings that are drawn above `clip` and the covers outside its scene, from the bottom up, without captions.
-pub(crate) fn above<'a>(timeline: &'a Timeline, clip: &'a Element) -> Vec<&'a Element> {
-    let siblings = timeline.composition.children(clip.common().parent);
-    let mut above: Vec<_> = siblings
-        .filter(|other| !other.is_mask() && !is_captions(other))
-        .filter(|other| timeline.order(other) > timeline.order(clip))
-        .collect();
-    above.sort_by_key(|other| timeline.order(other));
-    above.extend(super::covers::outer(timeline, clip));
-    above
-}
-
-/// What overlaps the frame of `clip` at `at`, and what overlaps that in turn.
-fn covers_of<'a>(timeline: &'a Timeline, clip: &'a Element, at: MediaTime) -> Vec<Overlay<'a>> {
-    // A clip that is transparent just then may appear anywhere.
-    let footage = bounds(timeline, clip, at);
-    let overlays = above(timeline, clip)
-        .into_iter()
-        .filter(|other| stays(timeline, other, at))
-        .filter_map(|other| Overlay::at(timeline, other, at));
-    let mut covers: Vec<Overlay<'a>> = Vec::new();
-    for overlay in overlays {
-        let overlaps = |edges| intersection(overlay.bounds, edges).is_some();
-        if footage.is_none_or(overlaps) || covers.iter().any(|cover| overlaps(cover.bounds)) {
-            covers.push(overlay);
+/// The holds of those `open_ends` that end slightly early, and have no successor.
+pub(crate) fn over_rounding_gaps(timeline: &Timeline, open_ends: &[OpenEnd]) -> HeldElements {
+    let elements = &timeline.composition.elements;
+    let joined = LazyCell::new(|| {
+        BTreeSet::from_iter(timeline.successors().into_iter().map(|(from, _)| from))
+    });
+    let starts = LazyCell::new(|| {
+        let shots = elements
+            .iter()
+            .filter(|one| one.is_visible() && one.look().is_some() && !one.is_mask());
+        let start = |shot: &Element| {
+            (
+                shot.common().parent,
+                timeline.frame_from(shot.common().time),
+            )
+        };
+        BTreeSet::from_iter(shots.map(start))
+    });
+    let mut held = HeldElements::default();
+    for open in open_ends {
+        let element = &elements[open.element];
+        let ends = timeline
+            .own_span(element)
+            .zip(held.span(timeline, &elements[open.until]));
+        let Some(((_, end), (_, until))) = ends else {
+            continue;
+        };
+        // It stays within its own scenes.
+        let scene = timeline.composition.parent(element);
+        let scene_end = scene.and_then(|scene| held.shown_until(timeline, scene));
+        let until = scene_end.map_or(until, |scene_end| scene_end.min(until));
+        if end >= until || until - end > open.max_gap || joined.contains(&element.index) {
+            continue;
+        }
+        let list = element.common().parent;
+        let gap = (list, timeline.frame_from(end))..(list, timeline.frame_from(until));
+        if element.is_mask() || starts.range(gap).next().is_none() {
+            let motions = Motions::Frozen;
+            held.extend(timeline, element, Hold { until, motions });
         }
     }
-    covers
+    held
 }
 
-/// The overlays that start between two times, in order, with their bounds halfway through.
-fn later_overlays<'a>(
-    timeline: &'a Timeline,
-    clip: &'a Element,
-    after: MediaTime,
-    before: MediaTime,
-) -> Vec<Overlay<'a>> {
-    let halfway = |other: &'a Element| {
-        let (start, end) = timeline.span(other)?;
-        (after < start && start < before).then_some(())?;
-        Overlay::at(timeline, other, ((start + end).ratio() / 2).into())
+/// The timeline's holds, and those of the covers of each held frame.
+pub(crate) fn with_covers(timeline: &Timeline) -> HeldElements {
+    let mut held = timeline.holds.clone();
+    let is_subject = |held: &HeldElements, element: &Element| match held.get(element) {
+        Some(hold) => element.is_footage() || hold.motions != Motions::ExitDelayed,
+        None if timeline.composition.is_hosted() => element.has_hold(),
+        None => matches!(element.kind, ElementKind::Video(_)),
     };
-    let mut later = Vec::from_iter(above(timeline, clip).into_iter().filter_map(halfway));
-    later.sort_by_key(|overlay| overlay.start);
-    later
-}
-
-/// The time at which a video is sampled. One that is held, or stays with a held frame, freezes, or it would show what was trimmed off.
-pub(crate) fn frozen_time(timeline: &Timeline, video: &Element, at: MediaTime) -> MediaTime {
-    let has_long_holds = || {
-        !timeline.auto_holds.is_empty()
-            || timeline.composition.elements.iter().any(Element::has_hold)
+    let repeat = |held: &HeldElements, element: &Element| {
+        is_subject(held, element).then(|| held.repeat(timeline, element))?
     };
-    let own_last = timeline
-        .auto_holds
-        .get(&video.index)
-        .and_then(|_| timeline.own_span(video))
-        .map(|(start, end)| {
-            start.max(timeline.time_of(timeline.frame_from(end).saturating_sub(1)))
-        });
-    timeline
-        .lineage(video)
-        .filter(|part| timeline.holds.contains_key(&part.index))
-        .filter_map(|part| timeline.nearest_moment(part, at))
-        .chain(own_last)
-        .min()
-        // The brief holds that only fill a scene play on.
-        .filter(|last| *last < at && has_long_holds())
-        .unwrap_or(at)
+    let mut elements = timeline.composition.elements.iter();
+    if !elements.any(|element| repeat(&held, element).is_some()) {
+        return held;
+    }
+    let stacking = Stacking::of(timeline);
+    // The footage whose covers stay already, as those of other footage below it.
+    let mut settled = BTreeMap::<usize, Repeat>::new();
+    for footprint in stacking.all() {
+        let element = footprint.element;
+        let Some(Repeat { frame, until }) = repeat(&held, element) else {
+            continue;
+        };
+        let mut earlier = timeline
+            .lineage(element)
+            .filter_map(|part| settled.get(&part.index));
+        if earlier.any(|other| other.frame == frame && other.until >= until) {
+            continue;
+        }
+        let Some(edges) = stacking.hull(footprint, Kinds::DRAWN, &(frame..frame + 1)) else {
+            continue;
+        };
+        let subject = Subject {
+            footprint,
+            edges,
+            edge: Edge::Last,
+            frame,
+            shown: frame..timeline.frame_from(until),
+        };
+        let covers = covers::of(&stacking, &subject);
+        let shown_longer = covers
+            .iter()
+            .filter(|cover| !spans(&cover.footprint.own, &subject.shown));
+        settled.extend(
+            shown_longer.map(|cover| (cover.footprint.element.index, Repeat { frame, until })),
+        );
+        for (cover, until) in covers::staying(&stacking, footprint, covers, until) {
+            let motions = motions_of_cover(timeline, &held, element, cover.element);
+            held.extend(timeline, cover.element, Hold { until, motions });
+        }
+    }
+    held
 }
 
-/// Whether the frame at `at` has an element, and neither a motion nor a transition removes that later. The exit of a scene
-/// with an automatic hold waits for the end of that.
-pub(crate) fn stays(timeline: &Timeline, element: &Element, at: MediaTime) -> bool {
-    let mut passages = timeline.passages.iter();
-    let is_held_scene =
-        element.scene().is_some() && timeline.auto_holds.contains_key(&element.index);
-    timeline.drawn_at(element, at).is_some()
-        && element
-            .visual()
-            .is_some_and(|visual| is_held_scene || !motions::has_exit(visual))
-        && passages.all(|passage| passage.from != element.index)
+/// A cover keeps in step with a held element if it has the same motions.
+fn motions_of_cover(
+    timeline: &Timeline,
+    held: &HeldElements,
+    subject: &Element,
+    cover: &Element,
+) -> Motions {
+    let [own, others] =
+        [cover, subject].map(|element| element.visual().map(|visual| &visual.motion));
+    let is_in_step = own == others
+        && own.is_some_and(|motions| !motions.is_empty())
+        && timeline.own_span(cover) == timeline.own_span(subject);
+    match held.get(subject).map(|hold| hold.motions) {
+        Some(motions) if is_in_step => motions,
+        Some(Motions::Frozen) if covers::has_exit(timeline, subject) => Motions::Frozen,
+        _ => Motions::ExitDelayed,
+    }
 }
 
-/// The bounds of what an element draws, in its parent.
-fn bounds(timeline: &Timeline, element: &Element, at: MediaTime) -> Option<Edges> {
-    let layer = timeline.unclipped_layer(element, at)?;
-    let ink = timeline.ink(element, &layer, at)?;
-    Some(layout::bounds(
-        &layer.transform,
-        timeline.canvas_of(element),
-        timeline.with_overflow(element, at, ink),
-    ))
+/// The timeline's holds, and those of masks: the mask of an element's last frame stays while the element repeats that.
+pub(crate) fn with_masks(timeline: &Timeline) -> HeldElements {
+    let composition = &timeline.composition;
+    let mut held = timeline.holds.clone();
+    for element in &composition.elements {
+        if let Some(mask) = composition.mask_of(element)
+            && let Some(Repeat { frame, until }) = held.repeat(timeline, element)
+            && held.has(timeline, mask, frame)
+        {
+            let motions = motions_of_cover(timeline, &held, element, mask);
+            held.extend(timeline, mask, Hold { until, motions });
+        }
+    }
+    held
 }
 
 #[cfg(test)]

@@ -268,7 +268,7 @@ impl Timeline {
                 })
         };
         // A held frame is silent, so the audio before it has no handle.
-        let is_held = from.is_some_and(|index| super::hold::start(self, elements[index]).is_some());
+        let is_held = from.is_some_and(|index| super::hold::has_stopped(self, elements[index]));
         let from = from.filter(|index| !is_held || clips[*index].end() > start);
         let latest = from.map_or(end, |index| {
             let clip = &clips[index];

@@ -1,6 +1,7 @@
 //! Turns a valid composition and its probed sources into a timeline, whose times and lengths are all numbers.
 
 pub(crate) mod auto_hold;
+pub(super) mod carried;
 pub(super) mod covers;
 pub(super) mod cuts;
 mod duration;

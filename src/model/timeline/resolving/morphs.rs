@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::composition::{Element, Warning, WarningCode};
 use crate::timeline::checking::backdrops::is_redaction;
+use crate::timeline::checking::stacking::Stacking;
 use crate::timeline::evaluating::morph::Places;
 use crate::timeline::{Passage, Timeline};
 
@@ -68,13 +69,15 @@ pub(crate) fn find(timeline: &Timeline) -> Vec<Morph> {
     }
     let mut redactions = Vec::from_iter(&timeline.composition.elements);
     redactions.retain(|one| one.is_visible() && is_redaction(timeline, one));
+    let stacking = Stacking::of(timeline);
     passages
         .into_iter()
-        .map(|passage| resolve(timeline, passage, &redactions))
+        .map(|passage| resolve(&stacking, passage, &redactions))
         .collect()
 }
 
-fn resolve(timeline: &Timeline, passage: &Passage, redactions: &[&Element]) -> Morph {
+fn resolve(stacking: &Stacking<'_>, passage: &Passage, redactions: &[&Element]) -> Morph {
+    let timeline = stacking.timeline;
     let mut pairs = matched(timeline, passage);
     let frames = passage.frames;
     let sample = |n: u64| FrameIndex(frames.start + (frames.count() - 1) * n / (SAMPLES - 1));
@@ -93,7 +96,7 @@ fn resolve(timeline: &Timeline, passage: &Passage, redactions: &[&Element]) -> M
         for side in [passage.from, passage.to] {
             let side = &timeline.composition.elements[side];
             survey.find_masks_and_transitions(side);
-            covering::find(&mut survey, side, redactions);
+            covering::find(&mut survey, stacking, side, redactions);
         }
     }
     let obstacle = |pair: &[usize; 2]| {

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::cuts::Cuts;
 use super::flex::clipping;
-use super::{auto_hold, covers, hidden_filters, hold, morphs, voices};
+use super::{auto_hold, carried, hidden_filters, hold, morphs, voices};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, Element, ElementKind, Limits, SourceKind, SourcePositions,
-    TextStyle, TrackChoice, Warning,
+    Composition, Element, ElementKind, Limits, SourceKind, SourcePositions, TextStyle, TrackChoice,
+    Warning,
 };
 use crate::output::Holds;
 use crate::speech::Speech;
@@ -21,6 +21,7 @@ use crate::timeline::checking::cut_speech;
 use crate::timeline::checking::losses::StatedEnds;
 use crate::timeline::evaluating::layout;
 use crate::timeline::evaluating::ramp::Ramp;
+use crate::timeline::evaluating::redact;
 use crate::timeline::evaluating::span;
 use crate::timeline::evaluating::text_units;
 use crate::timeline::{Caption, MediaInfo, Passage, Source};
@@ -56,7 +57,7 @@ pub struct Timeline {
     /// The transitions that crossfade audio, those of type `cut` included.
     pub crossfades: Vec<Passage>,
     /// What goes through transitions with their elements.
-    pub(crate) covers: Vec<covers::Cover>,
+    pub(crate) carried: carried::CarriedCovers,
     /// The pairs of each morph.
     pub(crate) morphs: Vec<morphs::Morph>,
     /// The sibling that each backdrop filter is drawn directly above because that would hide it, by element index.
@@ -73,11 +74,8 @@ pub struct Timeline {
     pub(crate) ramps: BTreeMap<usize, Ramp>,
     /// The cuts, by element index.
     pub(crate) cuts: BTreeMap<usize, Cuts>,
-    /// Until when elements hold their last frame to fill their scene or voice or to cover a held clip, by element index.
-    pub(crate) holds: BTreeMap<usize, MediaTime>,
-    /// Until when elements last that the request would end before a gap or a voice-over's end, by element index.
-    #[serde(default)]
-    pub(crate) auto_holds: BTreeMap<usize, MediaTime>,
+    /// The elements that are shown beyond their own end.
+    pub(crate) holds: hold::HeldElements,
     /// The voices that play on, by element index. They lengthen what has no stated duration.
     #[serde(default)]
     pub(crate) voices: BTreeSet<usize>,
@@ -162,9 +160,10 @@ impl Timeline {
         let stated_ends = StatedEnds::of(&timeline.composition);
         let uncut = timeline.resolve_cuts(speech)?;
         timeline.default_caption_durations()?;
-        timeline.voices = voices::find(&timeline, speech);
-        let leading_audio = timeline.leading_audio();
-        let open_ended = timeline.open_ended();
+        let voices = voices::find(&timeline, speech);
+        timeline.voices.clone_from(&voices.playing);
+        let leading_audio = timeline.leading_audio(&voices.losses);
+        let open_ended = hold::open_ends(&timeline);
         let requested = timeline.requested_lengths();
         let mut clamped = timeline.resolve_relative_times()?;
         clamped.retain(|warning| !timeline.is_about_unspoken_captions(warning));
@@ -173,7 +172,7 @@ impl Timeline {
             timeline.composition.elements[index].common_mut().duration = Some(length);
             clamped.extend(timeline.resolve_keyframes(index));
         }
-        timeline.lay_out_boxes(measure);
+        timeline.lay_out_boxes(measure)?;
         timeline.texts = timeline
             .composition
             .elements
@@ -192,7 +191,11 @@ impl Timeline {
         timeline.page_texts(measure)?;
         let overflowing = timeline.fit_texts(measure);
         timeline.text_boundaries = text_units::boundaries(&timeline, measure);
-        auto_hold::find(&mut timeline, &requested, &open_ended, duration);
+        timeline.lay_out_groups();
+        timeline.holds = hold::over_rounding_gaps(&timeline, &open_ended);
+        timeline.holds = auto_hold::to_stated_ends(&timeline, &requested, duration);
+        timeline.holds = auto_hold::to_list_ends(&timeline, &requested, duration);
+        // Groups and transitions see the spans of held shots.
         timeline.lay_out_groups();
         let (passages, ignored) = timeline.find_passages();
         for passage in passages {
@@ -208,11 +211,10 @@ impl Timeline {
         timeline.index_passages();
         let (raised, hidden) = hidden_filters::raise(&timeline);
         timeline.raised = raised;
-        timeline.hold_to_ends(&open_ended);
-        timeline.holds.extend(hold::covers(&timeline));
-        auto_hold::hold_scenes_and_covers(&mut timeline);
-        timeline.holds = crate::timeline::evaluating::masks::holds(&timeline);
-        timeline.covers = covers::find(&timeline);
+        // The stacking is settled, so it is known what covers what.
+        timeline.holds = hold::with_covers(&timeline);
+        (timeline.carried, timeline.holds) = carried::find(&timeline);
+        timeline.holds = hold::with_masks(&timeline);
         timeline.morphs = morphs::find(&timeline);
         let mut warnings = timeline.warnings(duration);
         if timeline.composition.output_format.facts().holds != Holds::Sound {
@@ -220,7 +222,7 @@ impl Timeline {
         }
         let cut_off = |index| timeline.cut_off(index, duration);
         warnings.extend(leading_audio.into_iter().filter_map(cut_off));
-        warnings.extend(cut_speech::failures(&timeline, &requested, speech));
+        warnings.extend(cut_speech::failures(&timeline, &requested, &voices, speech));
         warnings.extend(timeline.utterance_warnings(speech));
         warnings.extend(ignored);
         warnings.extend(uncut);
@@ -258,6 +260,9 @@ impl Timeline {
             .filter(|e| e.is_visible())
         {
             timeline.check_source(element)?;
+            if let Some(source) = timeline.probed_source(element) {
+                redact::check_times(element, source)?;
+            }
         }
         timeline.check_background()?;
         Ok(timeline)
@@ -291,7 +296,7 @@ impl Timeline {
             exported_cues: Vec::new(),
             passages: Vec::new(),
             crossfades: Vec::new(),
-            covers: Vec::new(),
+            carried: Default::default(),
             morphs: Vec::new(),
             raised: BTreeMap::new(),
             groups: Groups::default(),
@@ -299,8 +304,7 @@ impl Timeline {
             spans: Default::default(),
             ramps: BTreeMap::new(),
             cuts: BTreeMap::new(),
-            holds: BTreeMap::new(),
-            auto_holds: BTreeMap::new(),
+            holds: Default::default(),
             voices: BTreeSet::new(),
             boxes: Default::default(),
             cameras: BTreeMap::new(),

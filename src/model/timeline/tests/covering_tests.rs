@@ -74,7 +74,11 @@ fn two_audible_clips_may_not_start_together() {
     for (upper, lower, expected) in [
         (clip(&none), other(&none), overlap),
         (clip(&json!({"duration": 1})), other(&none), overlap),
-        (source("video", "90x160.mp4", &none), other(&none), overlap),
+        (
+            source("video", "90x160.mp4", &none),
+            other(&none),
+            "clips_overlap, source_cropped",
+        ),
         (clip(&none), other(&json!({"time": 1})), ""),
         (clip(&none), clip(&none), hidden),
         (clip(&json!({"muted": true})), other(&none), hidden),

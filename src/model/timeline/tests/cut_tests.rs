@@ -86,7 +86,7 @@ fn a_clip_slightly_short_of_its_duration_holds_its_last_frame() {
     );
     assert_eq!(held.mix().expect("audio").clips[0].length, 48_000);
     let short = at_30_fps(
-        &json!([{"type": "video", "source_url": URL, "out_point": 1, "duration": 1.26}]),
+        &json!([{"type": "video", "source_url": URL, "out_point": 1, "duration": 1.26, "hold": false}]),
         60,
     );
     assert_eq!((held.frames, short.frames), (38, 30));

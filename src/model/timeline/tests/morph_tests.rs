@@ -64,7 +64,7 @@ fn a_morph_warns_of_what_it_cannot_move() {
         (vec![cover(json!({"duration": 1.2})), plain()], 1, ""),
         (vec![cover(exit), plain()], 1, ""),
         (vec![plain(), cover(json!({"width": 400}))], 1, ""),
-        (vec![label, plain()], 1, ""),
+        (vec![label, plain()], 0, SECOND),
         (vec![holder], 1, ""),
     ] {
         let body = morph(&elements);

@@ -184,6 +184,7 @@ fn what_starts_or_ends_with_a_clip_goes_through_its_transition() {
     let image = media("image", timed("c", 0.0, 2.0));
     let card = json!({"type": "box", "id": "c", "duration": 2, "width": 90, "height": 40, "background_color": "red"});
     let text = with(json!({"type": "text", "text": "A"}), timed("t", 0.0, 2.0));
+    let label = with(text.clone(), json!({"id": "c", "background": true}));
     for (overlays, before, after) in [
         (vec![own.clone()], "(a c > b)", "(a c > b)"),
         (vec![image], "(a c > b)", "(a c > b)"),
@@ -215,29 +216,47 @@ fn what_starts_or_ends_with_a_clip_goes_through_its_transition() {
             "(a > b c)",
             "(a > b c)",
         ),
-        (vec![text, own.clone()], "(a c > b) t", "(a c > b)"),
+        (vec![text.clone(), own.clone()], "(a c > b) t", "(a c > b)"),
         (vec![bar("c", 0.0, 4.0)], "(a > b) c", "(a > b) c"),
         (vec![bar("c", 1.6, 0.8)], "(a > b) c", "(a > b) c"),
-        (vec![bar("c", 0.0, 1.9)], "(a > b) c", "(a > b)"),
+        // It covers the handles of the frames that it is over.
+        (vec![bar("c", 1.8, 0.4)], "(a > b c)", "(a > b) c"),
+        (vec![label.clone()], "(a c > b)", "(a c > b)"),
         (
-            vec![with(own.clone(), json!({"motion": exit}))],
+            vec![with(label, json!({"background": false}))],
             "(a > b) c",
             "(a > b)",
         ),
+        (
+            vec![with(text.clone(), json!({"width": 80})), own.clone()],
+            "(a c t > b)",
+            "(a c t > b)",
+        ),
+        (vec![bar("c", 0.0, 1.9)], "(a > b) c", "(a > b)"),
+        (
+            vec![with(own.clone(), json!({"motion": exit}))],
+            "(a c > b)",
+            "(a c > b)",
+        ),
         (vec![z(own.clone(), -1)], "c (a > b)", "(a > b)"),
-        // It belongs to an inset, wholly or in part.
         (
             vec![own.clone(), inset(shot("i", 0.0, 2.0))],
+            "(a i c > b)",
+            "(a i c > b)",
+        ),
+        // It belongs to an inset that spans the cut, wholly or in part.
+        (
+            vec![own.clone(), inset(shot("i", 0.0, 4.0))],
             "(a > b) i c",
-            "(a > b)",
+            "(a > b) i",
         ),
         (
             vec![
                 own.clone(),
-                with(inset(shot("i", 0.0, 2.0)), json!({"x": 440})),
+                with(inset(shot("i", 0.0, 4.0)), json!({"x": 440})),
             ],
             "(a c > b) i c",
-            "(a c > b)",
+            "(a c > b) i",
         ),
     ] {
         let mut body = joined("push_left", &overlays);
@@ -253,7 +272,16 @@ fn what_starts_or_ends_with_a_clip_goes_through_its_transition() {
     }
     let mut grouped = joined("push_left", &[own]);
     grouped["groups"] = json!([{"id": "g", "member_ids": ["c"], "animations": exit}]);
-    assert_eq!(drawn(&grouped, 50), "(a > b) c");
+    assert_eq!(drawn(&grouped, 70), "(a c > b)");
+    let hosted = with(
+        joined("push_left", &[inset(shot("i", 0.0, 2.0))]),
+        json!({"dialect": "hosted"}),
+    );
+    let hosted = with(
+        hosted,
+        json!({"transitions": [{"type": "push_left", "duration": 1, "from_id": "a", "to_id": "b"}]}),
+    );
+    assert!(!drawn(&hosted, 70).contains('i'));
 }
 
 #[test]
@@ -309,7 +337,7 @@ fn covers_follow_clips_in_scenes_insets_and_overlaps() {
 }
 
 #[test]
-fn a_cover_outside_a_plain_scene_stays_with_its_held_frame() {
+fn a_cover_outside_a_scene_stays_with_its_held_frame() {
     for (length, hold) in [(2.2, false), (5.0, true)] {
         let clip = media("video", json!({"id": "a", "out_point": 2, "hold": hold}));
         let held = |fields| {
@@ -325,7 +353,7 @@ fn a_cover_outside_a_plain_scene_stays_with_its_held_frame() {
             );
         }
         let body = json!({"elements": [filter(0.0, 2.0), held(json!({"scale": 90}))]});
-        assert_eq!(failure(&body).unwrap(), "redaction_uncovered elements[0]");
+        assert_eq!(drawn(&body, 65), "a f");
     }
 }
 
@@ -363,17 +391,29 @@ fn a_transition_that_uncovers_a_redaction_fails_and_frosted_glass_is_reported() 
             vec![filter(0.0, 1.8)],
             "redaction_uncovered [0] 45..54",
         ),
-        (
-            "fade",
-            vec![filter(1.0, 1.2)],
-            "redaction_uncovered [0] 66..75",
-        ),
+        ("fade", vec![filter(1.0, 1.2)], ""),
         (
             "swirl",
             vec![tinted(filter(0.0, 4.0))],
             "backdrop_uncovered [0] 45..75",
         ),
-        ("fade", vec![leaving], "backdrop_uncovered [0] 60..75"),
+        ("fade", vec![leaving], ""),
+        (
+            "push_left",
+            vec![with(
+                blur.clone(),
+                json!({"border_width": 2, "border_color": "white"}),
+            )],
+            "",
+        ),
+        (
+            "push_left",
+            vec![with(
+                blur.clone(),
+                json!({"shadow_color": "black", "shadow_blur": 9}),
+            )],
+            "",
+        ),
         ("push_left", vec![tinted(blur.clone())], ""),
         ("push_left", vec![strip.clone()], ""),
         ("swirl", vec![with(strip, json!({"height": null}))], ""),

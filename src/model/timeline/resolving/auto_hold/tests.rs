@@ -1,5 +1,7 @@
 //! Videos last 2 s and audio 5 s. A hold is compared with the request that states it.
 
+mod covers;
+
 use framelane_types::FrameIndex;
 use serde_json::{Value, json};
 
@@ -101,6 +103,10 @@ fn music() -> Value {
     )
 }
 
+fn music_bed() -> Value {
+    media("audio", json!({"loop": true, "duration": "end"}))
+}
+
 fn fade_out() -> Value {
     json!({"motion": [{"type": "fade", "reversed": true}]})
 }
@@ -113,7 +119,7 @@ fn a_voice_over_lengthens_the_output_and_the_last_picture_holds() {
     for audio in [
         vec![speech(json!({}))],
         vec![fading],
-        vec![recording(), music()],
+        vec![speech(json!({})), music()],
         vec![open_scene],
     ] {
         for (picture, stated) in [
@@ -194,7 +200,7 @@ fn other_audio_does_not_lengthen_the_output() {
 }
 
 #[test]
-fn a_full_frame_clip_holds_where_black_would_show() {
+fn a_clip_holds_over_bare_background() {
     let next = |time| {
         media(
             "video",
@@ -204,7 +210,7 @@ fn a_full_frame_clip_holds_where_black_would_show() {
     let dissolve = json!([{"type": "cross_dissolve", "duration": 1}]);
     let cutaway = with(next(1), json!({"z_index": 1}));
     let top = |clip: Value, others: &[Value]| json!({"elements": ([&[clip], others].concat())});
-    let cases: [(Value, &dyn Fn(Value) -> Value); 9] = [
+    let cases: [(Value, &dyn Fn(Value) -> Value); 15] = [
         (json!({"duration": 5}), &|clip| {
             top(clip, &[title(json!({"duration": 5}))])
         }),
@@ -234,6 +240,30 @@ fn a_full_frame_clip_holds_where_black_would_show() {
         (
             json!({"out_point": 1}),
             &|clip| json!({"elements": [scene(json!({}), &[clip, recording()])]}),
+        ),
+        (json!({"duration": 5}), &|clip| top(clip, &[])),
+        (json!({"duration": 5, "mask_shape": "circle"}), &|clip| {
+            top(clip, &[])
+        }),
+        (json!({"duration": 5, "width": 300}), &|clip| {
+            top(clip, &[title(json!({"duration": 3}))])
+        }),
+        (
+            json!({"duration": 5, "width": "50%", "x": "25%"}),
+            &|clip| {
+                top(
+                    clip,
+                    &[photo(json!({"duration": 5, "width": "50%", "x": "75%"}))],
+                )
+            },
+        ),
+        (
+            json!({}),
+            &|clip| json!({"duration": 5, "background_color": "navy", "elements": [clip]}),
+        ),
+        (
+            json!({}),
+            &|clip| json!({"elements": [scene(json!({"duration": 5, "background_color": "navy"}), &[clip])]}),
         ),
     ];
     for (fields, body) in cases {
@@ -270,8 +300,18 @@ fn gaps_insets_end_cards_and_refusals_stay() {
         ),
         (
             five(),
-            vec![clip(json!({"width": 300, "duration": 5}))],
+            vec![clip(json!({"width": 300, "duration": 5})), photo(five())],
             "duration_exceeds_source",
+        ),
+        (five(), vec![clip(json!({"width": 300}))], ""),
+        (five(), vec![clip(fade_out())], "background_visible"),
+        (
+            json!({}),
+            vec![
+                clip(json!({})),
+                block(json!({"duration": 5, "width": 90, "height": 90})),
+            ],
+            "background_visible",
         ),
         (
             json!({}),
@@ -279,7 +319,7 @@ fn gaps_insets_end_cards_and_refusals_stay() {
             "",
         ),
         (
-            json!({"duration": 5, "background_color": "navy"}),
+            json!({"duration": 5, "alpha": true, "output_format": "mov"}),
             vec![clip(json!({}))],
             "",
         ),
@@ -298,8 +338,97 @@ fn gaps_insets_end_cards_and_refusals_stay() {
         );
         assert_eq!(found, warnings, "{body}");
     }
-    let alone = json!({"elements": [clip(five())]});
-    assert_eq!(resolved(&alone).0.frames, 60);
+}
+
+#[test]
+fn only_a_lone_clip_lengthens_the_output_to_its_duration() {
+    let long = || clip(json!({"duration": 5}));
+    let next = media("video", json!({"time": {"after": "clip"}, "duration": 5}));
+    for (elements, frames) in [
+        (json!([long()]), 150),
+        (json!([scene(json!({}), &[long()])]), 150),
+        (json!([title(json!({})), long(), music_bed()]), 150),
+        (json!([clip(json!({"out_point": 5}))]), 60),
+        (json!([clip(json!({"duration": 5, "hold": false}))]), 60),
+        (json!([long(), photo(json!({}))]), 60),
+        (json!([long(), next]), 120),
+    ] {
+        let (timeline, _) = resolved(&json!({"elements": elements}));
+        assert_eq!(timeline.frames, frames, "{elements}");
+        assert!(!shown(&timeline, frames - 1).is_empty(), "{elements}");
+    }
+}
+
+#[test]
+fn a_voice_holds_the_last_shot_and_no_bare_title() {
+    let voice = || speech(json!({}));
+    let named = |fields| title(with(json!({"id": "title"}), fields));
+    let navy = json!({"background_color": "navy"});
+    let card = block(json!({"id": "card", "time": 2, "duration": 1}));
+    let on_card = named(json!({"time": 2, "duration": 1}));
+    let waveform =
+        json!({"type": "waveform", "id": "wave", "audio_source": "voice", "duration": "end"});
+    // What the last frame has.
+    for (elements, expected) in [
+        (
+            json!([named(json!({})), clip(json!({"out_point": 1})), voice()]),
+            "clip",
+        ),
+        (json!([named(json!({})), clip(json!({})), voice()]), "clip"),
+        (
+            json!([
+                named(json!({"time": 2, "duration": 1})),
+                clip(json!({})),
+                voice()
+            ]),
+            "clip",
+        ),
+        (
+            json!([scene(navy.clone(), &[photo(json!({})), voice()])]),
+            "photo",
+        ),
+        (json!([scene(navy, &[named(json!({})), voice()])]), "title"),
+        (
+            json!([on_card, card, clip(json!({})), voice()]),
+            "title card",
+        ),
+        (
+            json!([named(json!({})), block(json!({"id": "card"})), voice()]),
+            "title card",
+        ),
+        (json!([clip(json!({})), waveform, voice()]), "wave"),
+        // The end card outlasts the voice.
+        (
+            json!([
+                named(json!({"time": 2, "duration": 4})),
+                clip(json!({})),
+                voice()
+            ]),
+            "title",
+        ),
+    ] {
+        let (timeline, _) = resolved(&json!({"elements": elements}));
+        let mut ids = vec!["clip", "photo", "title", "card", "wave"];
+        ids.retain(|id| {
+            timeline.composition.element(id).is_some() && draws(&timeline, id, timeline.frames - 1)
+        });
+        assert_eq!(ids.join(" "), expected, "{elements}");
+    }
+}
+
+#[test]
+fn a_scene_that_holds_without_a_voice_keeps_the_stated_ends_in_it() {
+    let bar = block(json!({"id": "bar", "duration": 2, "width": 90, "height": 90, "y": 60}));
+    let elements = [
+        title(json!({"id": "title"})),
+        title(json!({"id": "open", "duration": "end"})),
+        bar,
+        clip(json!({})),
+    ];
+    let (timeline, _) =
+        resolved(&json!({"duration": 5, "elements": [scene(json!({}), &elements)]}));
+    let drawn = ["title", "open", "bar", "clip"].map(|id| draws(&timeline, id, 149));
+    assert_eq!(drawn, [false, true, true, true]);
 }
 
 #[test]
@@ -339,50 +468,6 @@ fn the_exit_of_a_held_scene_moves_to_the_end_of_the_hold() {
         json!({"elements": [scene(with(fade_out(), length), &inner), speech(json!({}))]})
     };
     assert_same(&body(2), &body(5));
-}
-
-#[test]
-fn a_redaction_covers_the_whole_hold() {
-    let bar = block(json!({"id": "bar", "duration": 2, "width": 90, "height": 90, "z_index": 1}));
-    let filter = with(bar.clone(), json!({"backdrop_pixelate": 9}));
-    let plain = || clip(json!({}));
-    let voice = || speech(json!({}));
-    for bar in [bar.clone(), filter] {
-        let five = || json!({"duration": 5});
-        let isolated = json!({"duration": 5, "saturation": 20});
-        for elements in [
-            json!([bar, plain(), voice()]),
-            json!([bar, clip(five()), title(five())]),
-            json!([scene(five(), &[bar.clone(), plain()])]),
-            json!([bar, scene(five(), &[plain()])]),
-            json!([bar, scene(isolated, &[plain()])]),
-            json!([bar, scene(json!({}), &[plain()]), voice()]),
-            json!([bar, scene(fade_out(), &[plain()]), voice()]),
-            json!([scene(fade_out(), &[bar.clone(), plain()]), voice()]),
-            json!([
-                with(bar.clone(), fade_out()),
-                scene(fade_out(), &[plain()]),
-                voice()
-            ]),
-            json!([
-                scene(json!({"duration": 3}), &[bar.clone(), plain()]),
-                voice()
-            ]),
-            json!([bar, scene(json!({"duration": 3}), &[plain()]), voice()]),
-            json!([
-                with(bar.clone(), fade_out()),
-                clip(with(fade_out(), five())),
-                title(five())
-            ]),
-        ] {
-            let (timeline, warnings) = resolved(&json!({"elements": elements}));
-            assert_eq!((timeline.frames, &*warnings), (150, ""), "{elements}");
-            for frame in 0..150 {
-                let drawn = ["clip", "bar"].map(|id| draws(&timeline, id, frame));
-                assert_eq!(drawn, [true; 2], "{frame}: {elements}");
-            }
-        }
-    }
 }
 
 #[test]

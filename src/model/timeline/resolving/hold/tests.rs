@@ -22,10 +22,9 @@ fn held(fields: Value) -> Value {
 }
 
 fn draws(timeline: &Timeline, element: usize, frame: u64) -> bool {
-    timeline
-        .evaluate(FrameIndex(frame))
-        .elements
-        .contains(&Some(element))
+    let evaluated = timeline.evaluate(FrameIndex(frame));
+    let layers = evaluated.all_layers();
+    layers.iter().any(|(_, own)| *own == Some(element))
 }
 
 #[test]
@@ -144,6 +143,10 @@ fn only_what_covers_the_last_frame_stays_with_it() {
         (json!({"x": 50}), false),
         (
             json!({"motion": [{"type": "fade", "reversed": true}]}),
+            true,
+        ),
+        (
+            json!({"motion": [{"type": "fade", "reversed": true, "time": 0.2, "duration": 0.5}]}),
             false,
         ),
     ] {
@@ -154,7 +157,7 @@ fn only_what_covers_the_last_frame_stays_with_it() {
             (card.clone(), 1),
             (json!({"type": "box", "background_color": "black"}), 0),
             (json!({"type": "scene", "background_color": "black"}), 0),
-            (json!({"type": "text", "text": "A"}), 0),
+            (json!({"type": "text", "text": "A", "background": true}), 0),
             (media("video", json!({})), 0),
         ] {
             let cover = with(cover, fields.clone());
@@ -163,6 +166,24 @@ fn only_what_covers_the_last_frame_stays_with_it() {
             assert_eq!(draws(&timeline, index, 119), expected, "{body}");
         }
     }
+}
+
+#[test]
+fn bare_text_keeps_its_end_and_a_short_source_its_cover() {
+    let title = json!({"type": "text", "text": "A", "duration": 1});
+    let body = json!({"duration": 4, "elements": [title, held(json!({}))]});
+    let timeline = inked_timeline(&body, vec![clip()]);
+    assert_eq!(
+        [29, 30].map(|frame| draws(&timeline, 0, frame)),
+        [true, false]
+    );
+    // It holds without `hold`, because it lacks under a quarter of a second.
+    let short = media("video", json!({"out_point": 1, "duration": 1.2}));
+    let timeline = inked_timeline(
+        &json!({"elements": [block(json!({"duration": 1})), short]}),
+        vec![clip()],
+    );
+    assert!(draws(&timeline, 0, 35));
 }
 
 #[test]
@@ -182,7 +203,7 @@ fn a_label_beside_the_clip_stays_with_its_background_but_captions_leave() {
 
 #[test]
 fn the_next_title_or_slide_replaces_one_that_stays() {
-    let title = json!({"type": "text", "text": "A"});
+    let title = json!({"type": "text", "text": "A", "background": true});
     let bar = block(json!({"width": 90}));
     for (first, changes, is_replaced) in [
         (&title, json!({"text": "Longer"}), true),
@@ -194,6 +215,7 @@ fn the_next_title_or_slide_replaces_one_that_stays() {
         ),
         (&bar, json!({}), true),
         (&bar, json!({"width": 80}), false),
+        (&bar, json!({"fill": "#00000020"}), false),
         (&bar, json!({"width": 900}), false),
     ] {
         let first = with(first.clone(), json!({"duration": 1}));
@@ -204,6 +226,20 @@ fn the_next_title_or_slide_replaces_one_that_stays() {
         assert_eq!(draws(&timeline, 0, 60), !is_replaced, "{body}");
         assert_eq!(draws(&timeline, 1, 119), is_replaced, "{body}");
     }
+}
+
+#[test]
+fn a_bar_stays_in_place_until_the_next_has_entered() {
+    let keys = json!({"x": [{"time": 1, "value": 640}, {"time": 2, "value": 0}]});
+    let first = block(json!({"width": 90, "duration": 1, "keyframes": keys}));
+    let next = block(json!({"width": 90, "time": 2, "duration": 2, "motion": [{"type": "fade"}]}));
+    let body = json!({"duration": 4, "elements": [first, next, held(json!({}))]});
+    let timeline = inked_timeline(&body, vec![clip()]);
+    assert_eq!(
+        [89, 90].map(|frame| draws(&timeline, 0, frame)),
+        [true, false]
+    );
+    assert_eq!(layers(&timeline, 59)[1], layers(&timeline, 31)[1]);
 }
 
 #[test]

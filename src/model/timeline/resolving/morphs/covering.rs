@@ -1,17 +1,17 @@
 //! Stops the pairs that would move footage or text from under a cover.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::{Obstacle, Survey, is_at_cut, parts};
-use crate::composition::{Element, ElementKind};
+use super::{Obstacle, Survey, is_at_cut};
+use crate::composition::Element;
 use crate::scene::Homography;
-use crate::timeline::Timeline;
-use crate::timeline::checking::footprint::covers_most;
+use crate::timeline::checking::backdrops::is_redaction;
+use crate::timeline::checking::footprint::{Footprint, covers_most, overlap};
+use crate::timeline::checking::stacking::{EVERYWHERE, Stacking};
 use crate::timeline::evaluating::drawn::{Edges, both, grown, intersection};
 use crate::timeline::evaluating::layout;
 use crate::timeline::evaluating::morph::Places;
-use crate::timeline::evaluating::scenes::may_redact;
-use crate::timeline::resolving::covers::{can_cover, has_exit, is_open};
+use crate::timeline::resolving::covers::{self, Edge};
 
 /// Neighbours that overlap by fewer pixels only abut.
 const TOLERANCE: f64 = 0.5;
@@ -27,7 +27,6 @@ struct Trace<'a> {
 
 impl<'a> Trace<'a> {
     fn of(element: &'a Element, samples: &mut [Places<'_>]) -> Option<Self> {
-        const EVERYWHERE: Edges = [f64::MIN, f64::MIN, f64::MAX, f64::MAX];
         let places = samples.iter_mut().filter_map(|places| places.of(element));
         let boxes = Vec::from_iter(places.map(|place| (place.posed.content, place.transform)));
         let bounds = boxes.iter().map(|(edges, transform)| {
@@ -67,89 +66,93 @@ fn reaches((edges, transform): &(Edges, Homography), other: &(Edges, Homography)
 }
 
 /// Adds the obstacles in one `side`. `redactions` are those of the whole composition, which count even if they stay in place.
-pub(super) fn find(survey: &mut Survey<'_>, side: &Element, redactions: &[&Element]) {
+pub(super) fn find(
+    survey: &mut Survey<'_>,
+    stacking: &Stacking<'_>,
+    side: &Element,
+    redactions: &[&Element],
+) -> Option<()> {
     let timeline = survey.timeline;
     let passage = survey.passage;
-    let start = timeline.time_of(passage.frames.start);
-    let end = timeline.time_of(passage.frames.end);
-    let is_drawn = |element: &&Element| {
-        let span = timeline.drawn_span(element);
-        span.is_some_and(|(from, to)| from < end && start < to)
-            && !timeline.composition.is_part_of_mask(element)
+    let frames = passage.frames.start..passage.frames.end;
+    let is_drawn = |one: &Footprint<'_>| overlap(&one.drawn, &frames);
+    let redactions = redactions.iter().filter_map(|one| stacking.get(one));
+    let stays = |redaction: &Footprint<'_>| (redaction.element.index, Obstacle::Covering);
+    survey
+        .obstacles
+        .extend(redactions.filter(|one| is_drawn(one)).map(stays));
+
+    let own = stacking.get(side)?;
+    let other_side = stacking.at(passage.from + passage.to - side.index)?;
+    let edge = if side.index == passage.from {
+        Edge::Last
+    } else {
+        Edge::First
     };
-    let is_in =
-        |element: &Element, scene: usize| timeline.lineage(element).any(|part| part.index == scene);
-    let other_side = passage.from + passage.to - side.index;
-    let redactions = redactions.iter().copied();
-    let redactions = Vec::from_iter(redactions.filter(is_drawn));
-    let stays = |redaction: &&Element| (redaction.index, Obstacle::Covering);
-    survey.obstacles.extend(redactions.iter().map(stays));
-
-    let carried = timeline.covers.iter().filter(|cover| {
-        cover.side == side.index
-            && (passage.frames.start..passage.frames.end).contains(&cover.frames.start)
-    });
-    let carried = carried.filter_map(|cover| timeline.composition.elements.get(cover.element));
-    let inner = parts(timeline, side).filter(|element| {
-        is_painted_cover(timeline, element)
+    let is_carried = |part: &Element| {
+        let mut carried = timeline.carried.of_element(part.index).iter();
+        carried.any(|one| one.side == side.index && frames.contains(&one.frames.start))
+    };
+    let counts = |cover: &Footprint<'_>| {
+        let element = cover.element;
+        let is_inner = cover.is_part_of(own)
             && is_at_cut(timeline, passage, side, element)
-            && !(side.index == passage.from && has_exit(timeline, element, side))
-    });
-    let covers = inner.filter(is_drawn).chain(carried).chain(redactions);
-    let covers = covers.filter(|cover| !is_in(cover, other_side));
-    let covers = BTreeMap::from_iter(covers.map(|cover| (cover.index, cover)));
-    if covers.is_empty() {
-        return;
-    }
-
+            && !(edge == Edge::Last && covers::has_exit(timeline, element));
+        is_drawn(cover)
+            && !cover.is_part_of(other_side)
+            && (is_inner
+                || timeline.lineage(element).any(is_carried)
+                || is_redaction(timeline, element))
+    };
     let samples = survey.samples.iter();
     let mut samples = Vec::from_iter(samples.map(|frame| Places::new(timeline, None, *frame)));
-    let mut trace = |element| Trace::of(element, &mut samples);
-    let covers = Vec::from_iter(covers.into_values().filter_map(&mut trace));
-    let subjects = parts(timeline, side).filter(|element| {
-        let mut lineage = timeline.lineage(element);
-        (element.is_footage() || matches!(element.kind, ElementKind::Text(_)))
-            && lineage.any(|part| survey.paired.contains(&part.index))
-    });
-    let subjects = Vec::from_iter(subjects.filter(is_drawn).filter_map(&mut trace));
-    // The shapes in a box with text are no covers of what is outside it.
-    let closed = parts(timeline, side)
-        .filter(|part| part.scene().is_some() && !is_open(part) && !can_cover(timeline, part));
-    let closed = BTreeSet::from_iter(closed.map(|scene| scene.index));
-    for subject in &subjects {
-        for cover in covers.iter().filter(|cover| cover.hides(subject)) {
-            tie(survey, subject.element, cover.element, &closed);
+    let mut traces = BTreeMap::new();
+    let cut = edge.of(&own.frames);
+    let shown = frames.start.min(cut)..frames.end.max(cut + 1);
+    for subject in stacking
+        .parts(own)
+        .iter()
+        .filter(|one| one.is_content() && is_drawn(one))
+    {
+        let is_paired = |part: &Element| survey.paired.contains(&part.index);
+        let trace = timeline.lineage(subject.element).any(is_paired);
+        let Some(trace) = trace
+            .then(|| Trace::of(subject.element, &mut samples))
+            .flatten()
+        else {
+            continue;
+        };
+        // A label or an inset that the request pairs is meant to move off.
+        let is_meant_to_move = |cover: &Footprint<'_>| {
+            let whole = covers::whole(stacking, cover, subject, edge);
+            (is_paired(whole.element) || is_paired(cover.element))
+                && !covers::is_graphic(stacking, whole)
+        };
+        let covers = covers::above(stacking, subject, EVERYWHERE, &shown);
+        for cover in
+            Vec::from_iter(covers.filter(|cover| counts(cover) && !is_meant_to_move(cover)))
+        {
+            let cover = cover.element;
+            let upper = traces
+                .entry(cover.index)
+                .or_insert_with(|| Trace::of(cover, &mut samples));
+            if upper.as_ref().is_some_and(|upper| upper.hides(&trace)) {
+                tie(survey, subject.element, cover);
+            }
         }
     }
+    Some(())
 }
 
-/// Whether it is a shape, an image, a filter, or the background of a box that amounts to a shape.
-fn is_painted_cover(timeline: &Timeline, element: &Element) -> bool {
-    let scene = element.scene();
-    let has_background = scene.is_some_and(|scene| scene.background_color.a > 0);
-    may_redact(element) || has_background && can_cover(timeline, element)
-}
-
-/// Keeps `subject` in place within the list that also holds `cover`, if that is above it.
-fn tie(
-    survey: &mut Survey<'_>,
-    subject: &Element,
-    cover: &Element,
-    closed: &BTreeSet<usize>,
-) -> Option<()> {
+/// Keeps `subject` in place within the list that also holds `cover`.
+fn tie(survey: &mut Survey<'_>, subject: &Element, cover: &Element) -> Option<()> {
     let timeline = survey.timeline;
     let [lower, upper] = timeline.stacked(subject, cover)?;
     let up_to = |element: &Element, branch: &Element| {
         let lineage = timeline.lineage(element).map(|part| part.index);
         Vec::from_iter(lineage.take_while(|index| *index >= branch.index))
     };
-    if timeline.order(lower) >= timeline.order(upper) {
-        return None;
-    }
     let holding_cover = up_to(cover, upper);
-    if !cover.has_backdrop() && holding_cover.iter().any(|index| closed.contains(index)) {
-        return None;
-    }
     let holding_subject = up_to(subject, lower);
     // A request that names both expects them to move together.
     let mut holding = holding_subject.iter();

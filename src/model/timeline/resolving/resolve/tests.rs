@@ -44,7 +44,7 @@ fn the_output_lasts_until_its_latest_visible_end() {
             25,
         ),
         (vec![film(&json!({"duration": 2}))], vec![clip()], 20),
-        (vec![film(&json!({"duration": 20}))], vec![clip()], 30),
+        (vec![film(&json!({"duration": 20}))], vec![clip()], 200),
         (
             vec![film(&json!({"out_point": 2.5})), text(0.0, 1.0)],
             vec![clip()],
