@@ -19,7 +19,9 @@ use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture, PixelRect};
 use framelane_model::composition::Rgba;
-use framelane_model::scene::{Camera, Content, Decoration, Homography, Layer, Rect, TextSplit};
+use framelane_model::scene::{
+    Camera, Content, Decoration, Homography, Layer, Rect, Redactions, TextSplit,
+};
 
 /// Most pixels along a side of such a picture.
 const LONGEST: f64 = 8192.0;
@@ -131,6 +133,7 @@ fn bare(layer: &Layer) -> Layer {
     Layer {
         passes: Vec::new(),
         earlier: Vec::new(),
+        redactions: Redactions::default(),
         units: Vec::new(),
         splits: Vec::new(),
         marks: Vec::new(),
