@@ -3,34 +3,73 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use framelane_types::FrameRange;
+use framelane_types::{FrameIndex, FrameRange};
 
+use super::nesting::View;
 use crate::composition::Element;
 use crate::composition::time::MediaTime;
-use crate::timeline::Timeline;
+use crate::timeline::resolving::flex::culling::{self, RunIndex};
+use crate::timeline::{Passage, Timeline};
 
 /// Seconds that cover rounding gaps, and the errors of floats.
-const MARGIN: f64 = 0.01;
+pub(crate) const MARGIN: f64 = 0.01;
 
 /// The visual elements of each scene and of the top level. It is no part of a timeline's value: all indexes are equal,
 /// and a clone, which may be edited, is empty.
 #[derive(Debug, Default)]
 pub(crate) struct SpanIndex {
-    lists: BTreeMap<Option<usize>, Vec<Entry>>,
+    /// In seconds, without the elements of `runs`. `None`: nothing is indexed.
+    lists: Option<BTreeMap<Option<usize>, Intervals>>,
+    runs: RunIndex,
     /// The ends of the visible visual elements. `None`: nothing is indexed.
     ends: Option<BTreeSet<MediaTime>>,
-    /// The frames of each element's transitions.
-    passages: Option<BTreeMap<usize, Vec<FrameRange>>>,
+    passages: Option<PassageIndex>,
 }
 
-/// A node of an interval tree: a list is sorted by start, and the middle of each half is its root.
+#[derive(Debug)]
+struct PassageIndex {
+    /// The frames of each element's transitions.
+    of_elements: BTreeMap<usize, Vec<FrameRange>>,
+    /// In frames.
+    all: Intervals,
+}
+
+/// An interval tree: the entries are sorted by start, and the middle of each half is its root.
+#[derive(Debug, Default)]
+pub(crate) struct Intervals(Vec<Entry>);
+
 #[derive(Debug)]
 struct Entry {
-    element: usize,
+    index: usize,
     start: f64,
     end: f64,
     /// The latest end in its subtree.
     latest: f64,
+}
+
+impl FromIterator<(usize, RangeInclusive<f64>)> for Intervals {
+    fn from_iter<I: IntoIterator<Item = (usize, RangeInclusive<f64>)>>(intervals: I) -> Self {
+        let entries = intervals.into_iter().map(|(index, interval)| Entry {
+            index,
+            start: *interval.start(),
+            end: *interval.end(),
+            latest: 0.0,
+        });
+        let mut entries = Vec::from_iter(entries);
+        entries.sort_by(|a, b| a.start.total_cmp(&b.start));
+        set_latest(&mut entries);
+        Self(entries)
+    }
+}
+
+impl Intervals {
+    /// The ascending indices of the intervals that touch `range`.
+    pub(crate) fn touching(&self, range: RangeInclusive<f64>) -> Vec<usize> {
+        let mut found = Vec::new();
+        search(&self.0, &range, &mut found);
+        found.sort_unstable();
+        found
+    }
 }
 
 impl Clone for SpanIndex {
@@ -48,30 +87,25 @@ impl PartialEq for SpanIndex {
 impl Timeline {
     /// Makes the cost of a frame independent of the elements that it does not show. Their times must not change afterwards.
     pub fn index_spans(&mut self) {
+        self.spans.ends = Some(self.visual_ends().collect());
+        let (runs, others) = RunIndex::new(self);
         let mut lists = BTreeMap::<_, Vec<_>>::new();
-        for (index, element) in self.composition.elements.iter().enumerate() {
+        for element in others {
+            let parent = element.common().parent;
             // A worker writes plans, so a parent could form a cycle.
-            if element.common().parent < Some(index)
+            if parent < Some(element.index)
                 && element.visual().is_some()
                 && let Some((start, end)) = self.held_span(element)
             {
-                lists
-                    .entry(element.common().parent)
-                    .or_default()
-                    .push(Entry {
-                        element: index,
-                        start: start.as_f64() - MARGIN,
-                        end: end.as_f64() + MARGIN,
-                        latest: 0.0,
-                    });
+                let span = start.as_f64() - MARGIN..=end.as_f64() + MARGIN;
+                lists.entry(parent).or_default().push((element.index, span));
             }
         }
-        for list in lists.values_mut() {
-            list.sort_by(|a, b| a.start.total_cmp(&b.start));
-            set_latest(list);
-        }
-        self.spans.lists = lists;
-        self.spans.ends = Some(self.visual_ends().collect());
+        let lists = lists
+            .into_iter()
+            .map(|(parent, spans)| (parent, Intervals::from_iter(spans)));
+        self.spans.lists = Some(lists.collect());
+        self.spans.runs = runs;
         self.index_passages();
     }
 
@@ -83,13 +117,18 @@ impl Timeline {
                 of_elements.entry(side).or_default().push(passage.frames);
             }
         }
-        self.spans.passages = Some(of_elements);
+        let frames = self.passages.iter().map(|passage| passage.frames);
+        let spans = frames.map(|frames| frames.start as f64..=frames.end as f64 - 1.0);
+        self.spans.passages = Some(PassageIndex {
+            of_elements,
+            all: spans.enumerate().collect(),
+        });
     }
 
     /// The frames of each transition from or to the element with this index.
-    pub(super) fn passage_frames(&self, element: usize) -> Vec<FrameRange> {
+    pub(crate) fn passage_frames(&self, element: usize) -> Vec<FrameRange> {
         match &self.spans.passages {
-            Some(of_elements) => of_elements.get(&element).cloned().unwrap_or_default(),
+            Some(index) => index.of_elements.get(&element).cloned().unwrap_or_default(),
             None => {
                 let own = self.passages.iter().filter(|one| one.touches(element));
                 own.map(|passage| passage.frames).collect()
@@ -113,22 +152,52 @@ impl Timeline {
     }
 }
 
-/// The children of `parent` that may be drawn at `at`, in order.
-pub(crate) fn children_at(
-    timeline: &Timeline,
+/// The children of `parent` that `view` may show at `at`, in order.
+pub(crate) fn children_at<'a>(
+    timeline: &'a Timeline,
     parent: Option<usize>,
     at: MediaTime,
-) -> Vec<&Element> {
-    let Some(list) = timeline.spans.lists.get(&parent) else {
+    view: View<'_>,
+) -> Vec<&'a Element> {
+    let mut children = candidates(timeline, parent, at, view);
+    children.retain(|child| !culling::is_scrolled_out(timeline, child, at, view));
+    children
+}
+
+/// The same, and some that are scrolled out of view.
+pub(crate) fn candidates<'a>(
+    timeline: &'a Timeline,
+    parent: Option<usize>,
+    at: MediaTime,
+    view: View<'_>,
+) -> Vec<&'a Element> {
+    let Some(lists) = &timeline.spans.lists else {
         return timeline.composition.children(parent).collect();
     };
-    let mut found = Vec::new();
-    search(list, at.as_f64(), &mut found);
-    found.sort_unstable();
+    let seconds = at.as_f64();
+    let list = lists.get(&parent);
+    let mut found = list.map_or_default(|list| list.touching(seconds..=seconds));
+    if let Some(parent) = parent {
+        found.extend(timeline.spans.runs.near(timeline, parent, at, view));
+        found.sort_unstable();
+    }
     let elements = &timeline.composition.elements;
     found
         .into_iter()
         .filter_map(|index| elements.get(index))
+        .collect()
+}
+
+/// The transitions that have this frame, in order.
+pub(crate) fn passages_at(timeline: &Timeline, frame: FrameIndex) -> Vec<&Passage> {
+    let Some(index) = &timeline.spans.passages else {
+        let has_frame = |one: &&Passage| (one.frames.start..one.frames.end).contains(&frame.0);
+        return timeline.passages.iter().filter(has_frame).collect();
+    };
+    let found = index.all.touching(frame.0 as f64..=frame.0 as f64);
+    found
+        .into_iter()
+        .filter_map(|index| timeline.passages.get(index))
         .collect()
 }
 
@@ -140,21 +209,20 @@ fn set_latest(tree: &mut [Entry]) -> f64 {
     root.latest
 }
 
-fn search(tree: &[Entry], at: f64, found: &mut Vec<usize>) {
+fn search(tree: &[Entry], range: &RangeInclusive<f64>, found: &mut Vec<usize>) {
     if let (earlier, [root, later @ ..]) = tree.split_at(tree.len() / 2)
-        && at <= root.latest
+        && *range.start() <= root.latest
     {
-        search(earlier, at, found);
-        if root.start <= at {
-            found.extend((at <= root.end).then_some(root.element));
-            search(later, at, found);
+        search(earlier, range, found);
+        if root.start <= *range.end() {
+            found.extend((*range.start() <= root.end).then_some(root.index));
+            search(later, range, found);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use framelane_types::FrameIndex;
     use serde_json::json;
 
     use super::*;
@@ -182,7 +250,8 @@ mod tests {
                 indexed.evaluate(FrameIndex(frame)),
                 plain.evaluate(FrameIndex(frame))
             );
-            assert!(children_at(&indexed, None, plain.time_of(frame)).len() <= 5);
+            let at = plain.time_of(frame);
+            assert!(candidates(&indexed, None, at, plain.output_view()).len() <= 5);
         }
     }
 }

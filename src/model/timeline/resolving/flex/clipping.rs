@@ -43,9 +43,7 @@ pub(crate) fn warnings(
 
 /// Whether a box cuts off its children only because it is isolated.
 fn clips_unasked(timeline: &Timeline, element: &Element) -> bool {
-    let mut passages = timeline.passages.iter();
-    let is_isolated =
-        !element.is_plain_box() || passages.any(|passage| passage.touches(element.index));
+    let is_isolated = !element.is_plain_box() || !timeline.passage_frames(element.index).is_empty();
     let is_reveal = element.common().animates(&[Aspect::Width, Aspect::Height]);
     is_isolated && !is_reveal && !element.shows_overflow() && !element.asks_to_clip()
 }

@@ -10,6 +10,7 @@ use crate::timeline::resolving::text_fit::{SLACK, fits_width, outer_width, shrin
 use crate::timeline::{TextBlock, TextMeasure};
 
 /// What a leaf of the layout holds.
+#[derive(Clone)]
 pub(super) enum Content {
     Text(Box<TextContent>),
     /// A cropped source of this width. Its height follows from the aspect ratio of its node.
@@ -17,6 +18,7 @@ pub(super) enum Content {
 }
 
 /// A text with its measurements, which include its background and outline.
+#[derive(Clone)]
 pub(super) struct TextContent {
     style: TextStyle,
     min_width: f32,

@@ -4,7 +4,7 @@ use framelane_types::FrameIndex;
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Element, Fill, SceneElement};
-use crate::scene::{Content, Graphic, Homography, Layer, Rect};
+use crate::scene::{Content, Graphic, Homography, Layer};
 use crate::timeline::Timeline;
 use crate::timeline::evaluating::drawn::{Edges, grown};
 use crate::timeline::evaluating::layout::{self, Natural, Placement};
@@ -116,34 +116,6 @@ impl Timeline {
         };
         parts.extend(self.stack(Some(element.index), frame, view.shifted(corner)));
         parts
-    }
-
-    /// Whether a reflow has moved an element so far out of view that it need not be evaluated. This bounds the work per
-    /// frame of a long list.
-    pub(crate) fn is_scrolled_out(&self, element: &Element, at: MediaTime, view: View<'_>) -> bool {
-        let bounds = self.boxes.reflow.bounds(element.index, Some(at));
-        let Some([x, y, width, height]) = bounds.filter(|_| element.is_in_flow()) else {
-            return false;
-        };
-        let rect = view.of_rect(Rect {
-            x,
-            y,
-            width,
-            height,
-        });
-        let (right, bottom) = view.pixels();
-        let distance = (rect.x - right)
-            .max(rect.y - bottom)
-            .max(-rect.x - rect.width)
-            .max(-rect.y - rect.height);
-        // The margin is for shadows and motions. A group, a morph or overflow can show an element anywhere.
-        distance > self.canvas().1 * view.scale / 2.0
-            && view.moves.is_none()
-            && !self.composition.is_grouped(element)
-            && self
-                .composition
-                .children(Some(element.index))
-                .all(|child| !self.boxes.overflows.contains_key(&child.index))
     }
 }
 

@@ -3,10 +3,14 @@
 
 pub(crate) mod clipping;
 mod content;
+pub(crate) mod culling;
 pub(crate) mod drawing;
+mod events;
+mod excess;
 mod overflow;
 mod ratio;
 mod reflow;
+mod runs;
 mod solver;
 mod style;
 #[cfg(test)]
@@ -22,9 +26,10 @@ use crate::composition::{
     Aspect, Element, ElementKind, Length, Size, Visual, Warning, WarningCode,
 };
 use crate::timeline::checking::slips::Known;
-use crate::timeline::{TextMeasure, Timeline};
+use crate::timeline::{ResolveError, TextMeasure, Timeline};
+use events::{Placed, TreeLayout};
 use reflow::Reflow;
-use tree::{Placed, Tree};
+use tree::Tree;
 
 /// Pixels of overflow that are not reported.
 const OVERFLOW_TOLERANCE: f32 = 1.0;
@@ -46,35 +51,37 @@ pub(crate) struct Layouts {
 
 impl Timeline {
     /// Needs resolved times, and precedes the measurement of texts.
-    pub(crate) fn lay_out_boxes(&mut self, measure: &dyn TextMeasure) {
+    pub(crate) fn lay_out_boxes(&mut self, measure: &dyn TextMeasure) -> Result<(), ResolveError> {
+        // In order: a tree's container may belong to an earlier one.
         for members in self.composition.flex_trees() {
-            self.lay_out_tree(&members, measure);
+            self.settle_texts(&members, measure);
+            let tree = runs::with_runs(Tree::new(self, &members, measure), runs::LENGTH);
+            let layout = events::lay_out(tree, events::MAX_STEPS)
+                .ok_or_else(|| too_many_steps(self, &members))?;
+            self.store_layout(&members, layout);
         }
+        Ok(())
     }
 
-    fn lay_out_tree(&mut self, members: &[usize], measure: &dyn TextMeasure) {
-        let root = &self.composition.elements[members[0]];
-        let is_reflowed = root.is_reflowed();
-        let (width, _) = self.canvas_of(root);
+    fn settle_texts(&mut self, members: &[usize], measure: &dyn TextMeasure) {
+        let (width, _) = self.canvas_of(&self.composition.elements[members[0]]);
         for index in members {
             if let ElementKind::Text(text) = &mut self.composition.elements[*index].kind {
                 text_fit::settle(text, measure);
                 text_fit::reserve_margins(&mut text.style, (width, f64::INFINITY), measure);
             }
         }
-        let mut tree = Tree::new(self, members, measure);
-        let mut first = BTreeMap::new();
-        for (at, seconds) in std::mem::take(&mut tree.events) {
-            let lists = tree.lay_out(at);
-            if is_reflowed {
-                self.boxes.reflow.add(at, seconds, &lists);
-            }
-            for placed in lists.iter().flatten() {
-                first.entry(placed.element).or_insert(*placed);
-                if placed.overflow > OVERFLOW_TOLERANCE && !self.may_overflow(placed.element) {
-                    let most = self.boxes.overflows.entry(placed.element).or_default();
-                    *most = most.max(placed.overflow);
-                }
+    }
+
+    fn store_layout(&mut self, members: &[usize], layout: TreeLayout) {
+        let first = layout.first;
+        if self.composition.elements[members[0]].is_reflowed() {
+            let nodes = first.iter().map(|(index, placed)| (*index, placed.node));
+            self.boxes.reflow.add(layout.tracks, nodes);
+        }
+        for (index, pixels) in layout.overflows {
+            if pixels > OVERFLOW_TOLERANCE && !self.may_overflow(index) {
+                self.boxes.overflows.insert(index, pixels);
             }
         }
         for index in members {
@@ -185,6 +192,24 @@ impl Timeline {
             let clips = one.flex().is_some() && one.visual().is_some_and(|visual| visual.clip);
             clips && one.index != element.index || self.boxes.overflows.contains_key(&one.index)
         })
+    }
+}
+
+/// The failure of a reflow that no plan can hold. It names the box with the most children.
+fn too_many_steps(timeline: &Timeline, members: &[usize]) -> ResolveError {
+    let composition = &timeline.composition;
+    let elements = members.iter().map(|index| &composition.elements[*index]);
+    let longest = elements
+        .filter(|element| element.flex().is_some_and(|flex| flex.reflow.is_some()))
+        .max_by_key(|element| composition.children(Some(element.index)).count());
+    ResolveError {
+        code: "limit_exceeded".to_owned(),
+        message: format!(
+            "the reflow moves its children one by one more than {} times; use fewer, or let them move together: one row or \
+             column of children that neither grow nor shrink (\"flex_shrink\": 0), without distributed space",
+            events::MAX_STEPS
+        ),
+        path: format!("{}.reflow", longest.map_or("elements", Element::path)),
     }
 }
 

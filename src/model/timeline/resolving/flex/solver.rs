@@ -46,6 +46,7 @@ impl Tree<'_> {
 
     fn lay_out_node(&mut self, id: NodeId, mut input: LayoutInput) -> LayoutOutput {
         let node = &mut self.nodes[usize::from(id)];
+        node.is_laid_out |= input.run_mode == RunMode::PerformLayout;
         if node.present.is_empty() {
             return content::lay_out(input, &node.style, node.content.as_mut(), self.measure);
         }
@@ -128,7 +129,7 @@ impl Tree<'_> {
         } else {
             widths.reduce(f32::max)
         };
-        let slack = if style.flex_wrap == FlexWrap::NoWrap {
+        let slack = if style.flex_wrap == FlexWrap::NoWrap || self.node(id).is_run {
             0.0
         } else {
             WRAP_SLACK
@@ -239,7 +240,11 @@ impl LayoutPartialTree for Tree<'_> {
         self.nodes[usize::from(id)].layout = *layout;
     }
 
-    fn compute_child_layout(&mut self, id: NodeId, input: LayoutInput) -> LayoutOutput {
+    fn compute_child_layout(&mut self, id: NodeId, mut input: LayoutInput) -> LayoutOutput {
+        if self.node(id).is_run {
+            // The size of its box is part of the cache key, and may change at every event.
+            input.parent_size = Size::NONE;
+        }
         match self.node(id).ratio {
             Some(ratio) => self.lay_out_with_ratio(id, input, ratio),
             None => self.lay_out_cached(id, input),

@@ -2,6 +2,7 @@
 
 mod overflow;
 mod ratios;
+mod runs;
 
 use framelane_types::{Digest, FrameIndex};
 use serde_json::{Value, json};

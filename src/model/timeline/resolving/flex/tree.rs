@@ -13,40 +13,37 @@ use crate::composition::{Element, ElementKind};
 use crate::timeline::evaluating::layout::Natural;
 use crate::timeline::{TextMeasure, Timeline};
 
-/// An element in one layout.
-#[derive(Clone, Copy)]
-pub(super) struct Placed {
-    pub(super) element: usize,
-    pub(super) bounds: Bounds,
-    /// The parent's content box, to which percentages refer.
-    pub(super) container: taffy::Size<f32>,
-    /// Pixels by which it exceeds its parent, apart from negative margins.
-    pub(super) overflow: f32,
-}
-
 /// The index of the node for the container of the outermost box.
-const CANVAS: usize = 0;
+pub(super) const CANVAS: usize = 0;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Node {
-    element: usize,
+    pub(super) element: usize,
+    /// Whether it is a [run](super::runs) of siblings, and no element.
+    pub(super) is_run: bool,
+    /// The node of its box or run.
+    pub(super) parent: usize,
     pub(super) style: Style,
     pub(super) ratio: Option<Ratio>,
     pub(super) content: Option<Content>,
     /// When it starts and stops taking space, if that is within its parent's span.
-    enters: Option<MediaTime>,
-    leaves: Option<MediaTime>,
-    children: Vec<usize>,
+    pub(super) enters: Option<MediaTime>,
+    pub(super) leaves: Option<MediaTime>,
+    pub(super) children: Vec<usize>,
     /// The children that take space in the current layout.
     pub(super) present: Vec<NodeId>,
     pub(super) cache: Cache,
     pub(super) layout: Layout,
+    /// Whether the current layout has placed its children again, instead of taking them from the cache.
+    pub(super) is_laid_out: bool,
 }
 
+#[derive(Clone)]
 pub(super) struct Tree<'a> {
+    /// The canvas, the elements in their order, then the runs. Each run follows its children.
     pub(super) nodes: Vec<Node>,
     pub(super) measure: &'a dyn TextMeasure,
-    has_baselines: bool,
+    pub(super) has_baselines: bool,
     /// The times at which the layout changes, with the seconds that each change takes.
     pub(super) events: BTreeMap<MediaTime, f64>,
 }
@@ -112,6 +109,7 @@ impl<'a> Tree<'a> {
         let index = self.nodes.len();
         self.nodes.push(Node {
             element: element.index,
+            parent,
             style,
             ratio,
             content,
@@ -150,85 +148,99 @@ impl<'a> Tree<'a> {
         Some(())
     }
 
-    /// The elements that take space at a time, as lists of siblings.
-    pub(super) fn lay_out(&mut self, at: MediaTime) -> Vec<Vec<Placed>> {
-        let mut parents = Vec::new();
-        self.select(CANVAS, at, &mut parents);
+    /// The runs around a node, innermost first.
+    pub(super) fn runs_of(&self, index: usize) -> impl Iterator<Item = usize> {
+        let parent = |index: &usize| Some(self.nodes[*index].parent);
+        std::iter::successors(parent(&index), parent).take_while(|run| self.nodes[*run].is_run)
+    }
+
+    /// The node of the box that a node is in.
+    pub(super) fn box_of(&self, index: usize) -> usize {
+        self.nodes[self.runs_of(index).last().unwrap_or(index)].parent
+    }
+
+    /// Moves `bounds` from the run of a node to its box.
+    pub(super) fn in_box(&self, index: usize, mut bounds: Bounds) -> Bounds {
+        for run in self.runs_of(index) {
+            let corner = self.nodes[run].layout.location;
+            bounds[0] += corner.x;
+            bounds[1] += corner.y;
+        }
+        bounds
+    }
+
+    /// Lets a node take space or not. A run does while any of its children does.
+    pub(super) fn set_present(&mut self, index: usize, is_present: bool) {
+        let parent = self.nodes[index].parent;
+        let present = &mut self.nodes[parent].present;
+        match present.binary_search_by_key(&index, |id| usize::from(*id)) {
+            Err(position) if is_present => present.insert(position, index.into()),
+            Ok(position) if !is_present => {
+                present.remove(position);
+            }
+            _ => return,
+        }
+        let has_children = !present.is_empty();
+        self.invalidate(parent);
+        if self.nodes[parent].is_run {
+            self.set_present(parent, has_children);
+        }
+    }
+
+    /// Evicts the cached layouts that depend on a node.
+    fn invalidate(&mut self, mut index: usize) {
+        while index != CANVAS {
+            self.nodes[index].cache.clear();
+            index = self.nodes[index].parent;
+        }
+        self.nodes[CANVAS].cache.clear();
+    }
+
+    /// Lays out the present nodes. Returns the boxes and runs whose children may have changed, outer ones first.
+    pub(super) fn lay_out(&mut self) -> Vec<usize> {
         let input = LayoutInput {
             run_mode: RunMode::PerformLayout,
             ..LayoutInput::HIDDEN
         };
         self.nodes[CANVAS].layout.size = self.compute_child_layout(CANVAS.into(), input).size;
-        let siblings = |parent: usize| {
-            let outer = self.nodes[parent].layout;
-            let children = self.nodes[parent].present.clone();
-            children
-                .into_iter()
-                .map(|child| self.nodes[usize::from(child)].placed(&outer))
-                .collect()
-        };
-        parents.into_iter().map(siblings).collect()
+        let mut lists = Vec::new();
+        let mut unvisited = vec![CANVAS];
+        while let Some(index) = unvisited.pop() {
+            let node = &mut self.nodes[index];
+            if std::mem::take(&mut node.is_laid_out) && !node.children.is_empty() {
+                lists.push(index);
+                unvisited.extend(node.present.iter().copied().map(usize::from));
+            }
+        }
+        lists
     }
 
-    /// Selects the descendants that take space at a time, and lists those with children. Returns whether the node has no
-    /// cached layout.
-    fn select(&mut self, index: usize, at: MediaTime, parents: &mut Vec<usize>) -> bool {
-        let is_present = |child: &usize| {
-            let Node { enters, leaves, .. } = self.nodes[*child];
-            enters.is_none_or(|time| time <= at) && leaves.is_none_or(|time| at < time)
-        };
-        let present: Vec<NodeId> = self.nodes[index]
-            .children
-            .iter()
-            .copied()
-            .filter(is_present)
-            .map(NodeId::from)
-            .collect();
-        let mut is_stale = present != self.nodes[index].present;
-        for child in &present {
-            is_stale |= self.select(usize::from(*child), at, parents);
-        }
-        if !present.is_empty() {
-            parents.push(index);
-        }
+    /// The bounds of a node in its box or run. A text retains the size of the first call.
+    pub(super) fn place(&mut self, index: usize) -> Bounds {
         let node = &mut self.nodes[index];
-        node.present = present;
-        if is_stale {
-            node.cache.clear();
+        let bounds = node.bounds();
+        let Some(Content::Text(text)) = &mut node.content else {
+            return bounds;
+        };
+        let is_first = !text.is_pinned();
+        let bounds = text.pin(bounds);
+        if is_first {
+            self.invalidate(index);
         }
-        node.cache.is_empty()
+        bounds
     }
 }
 
 impl Node {
-    /// `outer` is the layout of its parent.
-    fn placed(&mut self, outer: &Layout) -> Placed {
-        let Layout {
-            location,
-            size,
-            margin,
-            ..
-        } = self.layout;
+    /// Its bounds in the current layout.
+    pub(super) fn bounds(&self) -> Bounds {
+        let Layout { location, size, .. } = self.layout;
         // Nested percentages can exceed single precision.
-        let mut bounds = [location.x, location.y, size.width, size.height]
-            .map(|pixels| if pixels.is_finite() { pixels } else { 0.0 });
-        if let Some(Content::Text(text)) = &mut self.content {
-            if !text.is_pinned() {
-                self.cache.clear();
-            }
-            bounds = text.pin(bounds);
-        }
-        let overflows = [
-            margin.left.min(0.0) - location.x,
-            margin.top.min(0.0) - location.y,
-            margin.right.min(0.0) + location.x + size.width - outer.size.width,
-            margin.bottom.min(0.0) + location.y + size.height - outer.size.height,
-        ];
-        Placed {
-            element: self.element,
-            bounds,
-            container: outer.content_box_size(),
-            overflow: overflows.into_iter().fold(0.0, f32::max),
-        }
+        [location.x, location.y, size.width, size.height]
+            .map(|pixels| if pixels.is_finite() { pixels } else { 0.0 })
+    }
+
+    pub(super) fn takes_space(&self, at: MediaTime) -> bool {
+        self.enters.is_none_or(|time| time <= at) && self.leaves.is_none_or(|time| at < time)
     }
 }
