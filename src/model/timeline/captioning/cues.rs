@@ -146,13 +146,10 @@ impl Timeline {
                     motion.scope != MotionScope::Element || motion.preset.is_some()
                 });
             let motions = by_character.count() + usize::from(text.style.preset().is_some());
+            let (begin, end) = (motions > 0).then(|| self.span(element))??;
             // A transition may show it beyond its span.
-            let is_held = self.passages.iter().any(|passage| {
-                passage.touches(element.index)
-                    && passage.frames.start < end_frame
-                    && passage.frames.end > first_frame
-            });
-            let (begin, end) = self.span(element).filter(|_| motions > 0)?;
+            let mut passages = self.passage_frames(element.index).into_iter();
+            let is_held = passages.any(|own| own.start < end_frame && own.end > first_frame);
             let captions = self.captions_of(element.index).iter();
             let captions = captions.filter(|one| is_held || (one.span.0 < to && one.span.1 > from));
             let own = self

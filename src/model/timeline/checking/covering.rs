@@ -1,5 +1,7 @@
 //! Full-frame videos that hide other elements only because of the order of a list.
 
+use std::collections::BTreeMap;
+
 use super::qr::obstruction::hidden_area;
 use super::slips::Known;
 use crate::composition::{Element, ElementKind, Fit, Warning, WarningCode};
@@ -48,14 +50,18 @@ pub(super) fn overlapping_clips(timeline: &Timeline, known: &[Known]) -> Vec<War
         let frames = timeline.frames_of_element(element)?;
         is_candidate.then_some((element, &video.source_url, frames))
     }));
+    let mut by_start = BTreeMap::<u64, Vec<_>>::new();
+    for clip @ (_, _, (first, _)) in &clips {
+        by_start.entry(*first).or_default().push(*clip);
+    }
     let mut warnings = Vec::new();
     for &(lower, source, (first, last)) in &clips {
-        let cover = clips.iter().find(|&&(upper, upper_source, frames)| {
+        let mut simultaneous = by_start[&first].iter();
+        let cover = simultaneous.find(|&&(upper, upper_source, frames)| {
             // A video that is contained on request is an inset.
             let is_inset = || upper.fit() == Fit::Contain && upper.common().stated.has("fit");
             let middle = || timeline.time_of(first.midpoint(last.min(frames.1)));
-            frames.0 == first
-                && upper_source != source
+            upper_source != source
                 && !is_inset()
                 && timeline.is_below(lower, upper)
                 && stacked_by_default(timeline, lower, upper).is_some()

@@ -1,5 +1,8 @@
 //! Leaves out the failures that are about no frame of the output.
 
+use std::cell::LazyCell;
+use std::collections::HashMap;
+
 use crate::composition::{Element, Warning, WarningCode};
 use crate::timeline::{ResolveError, Timeline};
 
@@ -13,12 +16,16 @@ impl Timeline {
         let overlaps = |(from, to): (f64, f64)| {
             from + ROUNDING < window.end.as_f64() && window.start.as_f64() + ROUNDING < to
         };
+        let by_path = LazyCell::new(|| {
+            let elements = self.composition.elements.iter();
+            HashMap::from_iter(elements.map(|element| (element.path(), element)))
+        });
         self.composition.judge_shown(warnings, |code, warning| {
             // What is cut off is never in the output.
             if code == WarningCode::SpeechCutOff && self.composition.window.is_none() {
                 return true;
             }
-            let element = self.element_at(&warning.path);
+            let element = element_at(&by_path, &warning.path);
             if element.is_some_and(|element| !element.is_visible()) {
                 return false;
             }
@@ -48,12 +55,10 @@ impl Timeline {
                 })
             })
     }
+}
 
-    /// The innermost element that has the field at `path`.
-    fn element_at(&self, path: &str) -> Option<&Element> {
-        let elements = self.composition.elements.iter();
-        elements
-            .filter(|element| path.starts_with(element.path()))
-            .max_by_key(|element| element.path().len())
-    }
+/// The innermost element that has the field at `path`.
+fn element_at<'a>(by_path: &HashMap<&str, &'a Element>, path: &str) -> Option<&'a Element> {
+    let mut prefixes = path.rmatch_indices(']').map(|(end, _)| &path[..=end]);
+    prefixes.find_map(|prefix| by_path.get(prefix).copied())
 }

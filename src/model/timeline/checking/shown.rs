@@ -17,6 +17,13 @@ struct Shown {
     pixels: u64,
 }
 
+/// What is shown at a time, or how that changes.
+#[derive(Default)]
+struct Load {
+    videos: i128,
+    pixels: i128,
+}
+
 impl Timeline {
     /// The pixels of all sources and texts in the frame that shows most of them: of each its
     /// decoded picture or the part of the canvas that it covers, whichever is larger. Only
@@ -25,19 +32,24 @@ impl Timeline {
         let elements = self.composition.elements.iter();
         let morphed = self.morphed_areas();
         let shown = |element: &Element| self.shown(element, morphed.get(&element.index).copied());
-        let shown: Vec<Shown> = elements.filter_map(shown).collect();
-        // What is shown grows only where an element begins.
-        let mut begins: Vec<MediaTime> = shown.iter().map(|one| one.from).collect();
-        begins.sort();
-        begins.dedup();
-        let pixels_at = |at: MediaTime| {
-            let there = shown.iter().filter(|one| one.from <= at && at < one.to);
-            let (moves, pixels) = there.fold((false, 0_u64), |(moves, pixels), one| {
-                (moves || one.moves, pixels.saturating_add(one.pixels))
-            });
-            if moves { pixels } else { 0 }
-        };
-        begins.into_iter().map(pixels_at).max().unwrap_or(0)
+        let mut changes = BTreeMap::<MediaTime, Load>::new();
+        for one in elements.filter_map(shown).filter(|one| one.from < one.to) {
+            for (time, sign) in [(one.from, 1), (one.to, -1)] {
+                let change = changes.entry(time).or_default();
+                change.videos += sign * i128::from(one.moves);
+                change.pixels += sign * i128::from(one.pixels);
+            }
+        }
+        let mut load = Load::default();
+        let mut most = 0;
+        for change in changes.values() {
+            load.videos += change.videos;
+            load.pixels += change.pixels;
+            if load.videos > 0 {
+                most = most.max(load.pixels);
+            }
+        }
+        u64::try_from(most).unwrap_or(u64::MAX)
     }
 
     /// The largest area of the canvas that the ends of a morph give a box, by element index.

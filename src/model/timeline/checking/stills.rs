@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::composition::ElementKind;
 use crate::composition::time::MediaTime;
 use crate::timeline::Timeline;
+use crate::timeline::evaluating::span_index::{Intervals, MARGIN};
 
 /// Bytes of a decoded pixel.
 const PIXEL: u64 = 4;
@@ -69,9 +70,15 @@ impl Timeline {
             let pixels = u64::from(video.coded_width) * u64::from(video.coded_height);
             Some(((index, None), pixels * PIXEL))
         });
+        let spans = images
+            .iter()
+            .map(|((start, end), ..)| start.as_f64() - MARGIN..=end.as_f64() + MARGIN);
+        let spans = Intervals::from_iter(spans.enumerate());
         begins.into_iter().find_map(|at| {
-            let shown = images
-                .iter()
+            let near = spans.touching(at.as_f64()..=at.as_f64());
+            let shown = near
+                .into_iter()
+                .map(|position| &images[position])
                 .filter(|((start, end), ..)| *start <= at && at < *end);
             // By source, and for a copy without its background, by its crop and zoom.
             let mut sources: BTreeMap<_, u64> = under.into_iter().collect();
