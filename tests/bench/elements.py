@@ -1,6 +1,7 @@
-"""How validation, a preview and a render grow from 500 to 5,000 elements."""
+"""How validation, a preview and a render grow with ten times the elements."""
 
 import re
+import shutil
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -9,9 +10,10 @@ import sources
 from rows import Json
 from server import Server, serve
 
-FEW, MANY = 500, 5000
 BOUND = 12
 CANVAS = {"width": 640, "height": 360, "frame_rate": 10}
+DISSOLVE = {"type": "cross_dissolve", "duration": 0.2}
+PHOTO = {"type": "image", "source_url": "picture.jpg", "fit": "cover"}
 # The kernel counts CPU time in ticks of 10 ms, so a cheap request is repeated.
 MIN_SECONDS = 0.5
 HEADER = "| Case | Step | CPU, ms | Ratio | Peak memory, MiB | Ratio |\n| --- | --- |" + " --: |" * 4
@@ -47,13 +49,46 @@ def boxes(count: int) -> Json:
 def scenes(count: int) -> Json:
     """Scenes of ten elements that dissolve into each other, so the output is ten times as long too."""
     bar = {"type": "shape", "shape": "rectangle", "y": 340, "width": 200, "height": 8, "duration": "end"}
-    slides = []
+    cards = []
     for slide in range(count // 10):
         lines = [name(8 * slide + line, font_size=20, y=40 * line + 20, duration="end") for line in range(8)]
-        slides.append({"type": "scene", "duration": 0.4, "background_color": "navy", "elements": [*lines, bar]})
-    return {**CANVAS, "transitions": [{"type": "cross_dissolve", "duration": 0.2}], "elements": slides}
+        cards.append({"type": "scene", "duration": 0.4, "background_color": "navy", "elements": [*lines, bar]})
+    return {**CANVAS, "transitions": [DISSOLVE], "elements": cards}
 
 
+def slides(count: int) -> Json:
+    """Photos that one transition without IDs joins."""
+    photos = [{**PHOTO, "time": round(0.4 * index, 1), "duration": 0.4} for index in range(count)]
+    return {**CANVAS, "render_scale": 0.25, "transitions": [DISSOLVE], "elements": photos}
+
+
+def reflow(count: int) -> Json:
+    """A chat that scrolls by a message in every frame."""
+    messages = [name(index, font_size=40, time=index / 10) for index in range(count)]
+    column = {"type": "box", "width": "100%", "max_height": "100%", "flex_direction": "column", "clip": True}
+    chat = {**column, "justify_content": "end", "reflow": 0.3, "elements": messages}
+    return {**CANVAS, "render_scale": 0.25, "duration": count / 10, "elements": [chat]}
+
+
+def filters(count: int) -> Json:
+    """Two photos in a dissolve. Images and as many backdrop filters overlap on the first, and end with it."""
+    elements: list[Json] = slides(2)["elements"]
+    blur = {"type": "shape", "shape": "rectangle", "backdrop_blur": 2}
+    for index in range(count // 2):
+        place = {"x": 300 + index % 40, "width": 40, "height": 30, "duration": 0.4}
+        elements += [{**PHOTO, **place, "z_index": 1}, {**blur, **place, "z_index": 2}]
+    return {**CANVAS, "transitions": [DISSOLVE], "elements": elements}
+
+
+# Each design, and the smaller number of its elements.
+CASES: dict[str, tuple[Callable[[int], Json], int]] = {
+    "A flat list": (flat, 500),
+    "Nested boxes": (boxes, 500),
+    "Scenes": (scenes, 500),
+    "Slides": (slides, 400),
+    "A reflow": (reflow, 400),
+    "Filters": (filters, 400),
+}
 STEPS: dict[str, Callable[[Server, Json, Path], object]] = {
     "Validation": lambda server, body, _: server.post("/v1/preview", {**body, "dry_run": True}),
     "Preview": lambda server, body, _: server.post("/v1/preview", {**body, "at": 0.5}),
@@ -84,10 +119,11 @@ def costs(binary: Path, media: Path, body: Json) -> list[tuple[float, float]]:
 def measure(binary: Path, media: Path) -> bool:
     """Returns whether the figures are within their bound."""
     sources.copy_originals(media)
+    shutil.copy(sources.ROOT / "src/worker/golden/picture.jpg", media)
     print(HEADER)
     ratios = []
-    for case, make in [("A flat list", flat), ("Nested boxes", boxes), ("Scenes", scenes)]:
-        few, many = (costs(binary, media, make(count)) for count in (FEW, MANY))
+    for case, (make, count) in CASES.items():
+        few, many = (costs(binary, media, make(factor * count)) for factor in (1, 10))
         for step, (cpu, memory), (more_cpu, more_memory) in zip(STEPS, few, many, strict=True):
             ratios += [more_cpu / cpu, more_memory / memory]
             print(

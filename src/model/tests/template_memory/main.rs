@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod components;
+mod growth;
 mod request;
 mod stressors;
 
