@@ -49,7 +49,7 @@ async fn corrections_have_the_paths_of_the_template() {
     let world = World::new();
     let text = json!({"type": "text", "text": "a", "duration": 1});
     let body = json!({"proof": true, "width": DRAWN_WIDTH, "height": 200,
-        "define": {"title": text},
+        "define": {"title": {"type": "box", "elements": [text]}},
         "elements": [
             {"repeat": {"over": "range(3)", "as": "n"}, "type": "text", "text": "a", "time": "{{n}}", "duration": 1},
             {"use": "title"}]});
@@ -58,7 +58,8 @@ async fn corrections_have_the_paths_of_the_template() {
         preview["corrections"],
         json!([
             {"path": "elements[0]", "field": "font_size", "value": 41.5, "message": "smaller"},
-            {"path": "define.title", "used_at": "elements[1]", "field": "font_size", "value": 41.5, "message": "smaller"},
+            {"path": "elements[1]", "field": "font_size", "value": 41.5, "message": "smaller"},
+            {"path": "define.title.elements[0]", "used_at": "elements[1]", "field": "font_size", "value": 41.5, "message": "smaller"},
         ]),
         "{preview}"
     );
