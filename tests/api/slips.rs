@@ -125,7 +125,7 @@ async fn content_that_would_be_lost_is_reported() {
             "z_index",
         ),
         (
-            video(&json!({"out_point": 1})),
+            video(&json!({"out_point": 1, "hold": false})),
             "duration_exceeds_source elements[0].duration",
             "loop",
         ),

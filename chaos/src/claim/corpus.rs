@@ -212,6 +212,10 @@ fn element(index: usize, url: &str, truth: &Truth) -> Value {
         element["in_point"] = json!(from);
         element["out_point"] = json!(to);
     }
+    if truth.has_pictures() {
+        // The last video would hold until the output ends.
+        element["hold"] = json!(false);
+    }
     element
 }
 
