@@ -143,7 +143,7 @@ export type ElementBox = {
   in_flow?: boolean;
   path: string;
   position: number[];
-  source?: null | SourceBox;
+  source?: SourceBox | null;
   used_at?: string | null;
 };
 export type ElementSpan = {
@@ -244,7 +244,7 @@ export type Overview = {
 };
 export type PreviewImage = {
   content_type: string;
-  corrections?: Correction[];
+  corrections: Correction[];
   frame_digests: string[];
   image: string;
   layout?: FrameLayout | null;
