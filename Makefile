@@ -133,7 +133,7 @@ long-tests: $(CONSOLE_TOOLS)
 	FRAMELANE_CASES=500 $(TEST) --test main --test media --test end_to_end -- random:: designs:: redaction:: end_to_end::laws:: media::splicing:: media::downloaded:: end_to_end::verdicts::
 	FRAMELANE_CASES=100 $(TEST) --test end_to_end -- recordings::jitter
 	FRAMELANE_CASES=300 FRAMELANE_FUZZ_SECONDS=600 $(TEST) --test template_memory
-	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls:: segment::tests::redact::
+	FRAMELANE_CASES=200 $(TEST) --lib -- fetch::hls:: segment::tests::redact:: flex::tests::runs::
 	$(TEST) --test api -- --ignored api::batch_archives::
 	FRAMELANE_CASES=all FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::edits:: --nocapture
 	FRAMELANE_CASES=500 FRAMELANE_BINARY=$(abspath $(BIN)/framelane) $(TEST) --test end_to_end -- caches::sequences:: caches::audio_chunks:: gpu_traffic:: --nocapture

@@ -133,7 +133,7 @@ fn retains_lines(tree: &Tree<'_>, list: usize) -> bool {
             || style.align_content == AlignContent::STRETCH && fits_lines)
 }
 
-/// Whether the last layout has a child that makes its wrapping box wider than the container. Lines break differently until it comes.
+/// Whether the last layout has a child that may widen its wrapping box beyond the container. Lines break differently until it comes.
 fn is_widened(tree: &Tree<'_>, list: usize) -> bool {
     const ROUNDING: f32 = 0.01;
     let outer_width =
@@ -144,7 +144,7 @@ fn is_widened(tree: &Tree<'_>, list: usize) -> bool {
     let mut children = node.children.iter().map(|child| &tree.nodes[*child]);
     node.style.flex_wrap != FlexWrap::NoWrap
         && node.style.size.width.is_auto()
-        && children.any(|child| outer_width(child) > available + ROUNDING)
+        && children.any(|child| outer_width(child) > available - ROUNDING)
 }
 
 /// Whether a descendant enters or leaves.

@@ -180,7 +180,13 @@ fn random_children() -> impl Strategy<Value = Vec<Value>> {
     })
 }
 
+fn cases() -> u32 {
+    std::env::var("FRAMELANE_CASES").map_or(48, |cases| cases.parse().unwrap())
+}
+
 proptest! {
+    #![proptest_config(ProptestConfig::with_cases(cases()))]
+
     #[test]
     fn runs_change_no_layout(fields in random_box(), children in random_children(), is_nested in any::<bool>()) {
         let mut fields = with(json!({"reflow": 0.5, "elements": children}), &fields);
