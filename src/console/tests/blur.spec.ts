@@ -81,7 +81,7 @@ function redPixelsOf(input, options) {
 test("a source's corners map the canvas to the source under every framing", async ({ request }) => {
   const clip = (fields) => ({ type: "video", source_url, ...fields });
   const source_url = await uploaded(request, footage());
-  const crop = { crop_left: 20, crop_top: 10, crop_bottom: 30 };
+  const crop = { crop_left: 0.2, crop_top: 0.1, crop_bottom: 0.3 };
   for (const element of [
     clip({ fit: "contain" }),
     clip({ fit: "fill", ...crop }),
@@ -89,7 +89,7 @@ test("a source's corners map the canvas to the source under every framing", asyn
     clip({ zoom: 200, focus: { x: 0.7, y: 0.3 }, flip_horizontal: true, ...crop }),
     clip({ width: "60%", height: "auto", z_rotation: 130, x_anchor: "30%" }),
     clip({ fit: "contain", y_rotation: 50, x_rotation: 20 }),
-    clip({ fit: "contain", motion: [{ type: "ken_burns" }] }),
+    clip({ fit: "contain", motion: [{ type: "ken_burns_in" }] }),
     { type: "scene", zoom: 150, z_rotation: 20, elements: [clip({ fit: "contain", y: "70%" })] },
   ]) {
     const data = { ...CANVAS, elements: [element], at: 2, layout: true };
@@ -121,7 +121,7 @@ test("a region is placed, styled, timed and deleted, and hides its frames after 
   request,
 }) => {
   const source_url = await uploaded(request, footage());
-  const framing = { fit: "contain", crop_left: 20, flip_horizontal: true, z_rotation: 90, scale: 80 };
+  const framing = { fit: "contain", crop_left: 0.2, flip_horizontal: true, z_rotation: 90, scale: 80 };
   const region = page.locator(".regions polygon");
   const field = (name) => page.getByRole("group", { name: "Redact 1" }).getByLabel(name, { exact: true });
   const drawn = () => page.locator(".frame[aria-busy=false]").waitFor();
