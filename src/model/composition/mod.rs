@@ -5,6 +5,7 @@ mod capabilities;
 mod captions;
 mod check;
 mod contract;
+mod correction;
 mod counter;
 mod easing;
 mod failures;
@@ -61,6 +62,7 @@ pub use contract::{
 pub use contract::{CanvasOrigin, OffsetRotate, Vertex};
 pub use contract::{RedactStyle, Redaction, RedactionKeyframes};
 pub use contract::{RemoveBackgroundRequest, SpeakRequest};
+pub use correction::AppliedCorrection;
 pub use failures::Allowed;
 pub use fields::names::{Chosen, Named};
 #[cfg(test)]

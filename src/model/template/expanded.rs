@@ -6,8 +6,7 @@ use super::UnfilledFields;
 use super::expand::Filled;
 use super::links::Notes;
 use super::origins::{Origin, Origins};
-use crate::composition::{Composition, Json, Violation, ViolationCode, Warning};
-use crate::timeline::AppliedCorrection;
+use crate::composition::{AppliedCorrection, Composition, Json, Violation, ViolationCode, Warning};
 
 /// A composition made from a template.
 #[derive(Debug)]
