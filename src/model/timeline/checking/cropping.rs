@@ -98,7 +98,7 @@ pub(crate) fn warnings(
 enum Place {
     Free,
     Backdrop,
-    /// Its bars would show that footage.
+    /// Its bars would show footage other than a blurred backdrop.
     OverFootage,
     /// It would move from under a cover.
     Covered,
@@ -111,7 +111,7 @@ impl Place {
         };
         if is_backdrop(stacking, own) {
             Self::Backdrop
-        } else if covers::is_over_footage(stacking, video) {
+        } else if covers::footage_below(stacking, own).any(|lower| !is_blurred(lower.element)) {
             Self::OverFootage
         } else if covers::is_covered(stacking, video) {
             Self::Covered
@@ -121,29 +121,31 @@ impl Place {
     }
 }
 
+fn is_blurred(element: &Element) -> bool {
+    element.look().is_some_and(|look| look.blur > 0.0)
+        || element
+            .visual()
+            .is_some_and(|visual| visual.filter_blur > 0.0)
+}
+
 /// Whether a video is only there to fill the frame behind something else for most of its time: it is blurred or a silent
 /// loop, or it is behind the `format_source`, a cutout or a large inset.
 fn is_backdrop(stacking: &Stacking<'_>, video: &Footprint<'_>) -> bool {
     let timeline = stacking.timeline;
     let element = video.element;
-    let is_blurred = element.look().is_some_and(|look| look.blur > 0.0)
-        || element
-            .visual()
-            .is_some_and(|visual| visual.filter_blur > 0.0);
     let is_loop = element.clip().is_some_and(|clip| clip.repeats) && timeline.gain(element) == 0.0;
     let frame = area(video.reach);
     let is_subject = |upper: &Footprint<'_>| {
         let share = area(upper.reach) / frame;
-        let is_source =
-            timeline.composition.canvas_origin == CanvasOrigin::Source(upper.element.index);
+        let is_source = matches!(timeline.composition.canvas_origin, CanvasOrigin::Source(own) if own == upper.element.index);
         is_source
             || upper.element.removes_background()
             || upper.opacity == Opacity::Opaque && (0.2..0.9).contains(&share)
     };
     let upper = covers::over(stacking, element, Kinds::DRAWN);
     let upper = upper.filter(|upper| meet(upper.reach, video.reach));
-    let upper =
-        upper.filter(|upper| is_blurred || is_loop || upper.is_footage() && is_subject(upper));
+    let upper = upper
+        .filter(|upper| is_blurred(element) || is_loop || upper.is_footage() && is_subject(upper));
     let together = upper.filter_map(|upper| shared(&upper.frames, &video.frames));
     2 * together.map(|frames| count(&frames)).sum::<u64>() > count(&video.frames)
 }

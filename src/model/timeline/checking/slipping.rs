@@ -54,10 +54,17 @@ impl<'a> Moves<'a> {
         let Some(together) = shared(&filter.own, &footage.own) else {
             return Vec::new();
         };
-        let edges = footage.reach_at(self.stacking.timeline, together.start);
-        let is_subject = [footage.reach, edges]
-            .iter()
-            .any(|edges| covers_most(*edges, filter.bounds));
+        let frames = [
+            together.start,
+            together.start.midpoint(together.end),
+            together.end - 1,
+        ];
+        let is_subject = frames.into_iter().any(|frame| {
+            covers_most(
+                footage.reach_at(self.stacking.timeline, frame),
+                filter.bounds,
+            )
+        });
         if !is_subject
             || encloses(filter.bounds, footage.bounds)
             || !self.apart(filter, footage).is_empty()

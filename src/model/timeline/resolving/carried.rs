@@ -139,6 +139,9 @@ impl<'a> Join<'a> {
         let outside = self.outside(&covers, Kinds::CONTENT);
         let is_native = !self.timeline.composition.is_hosted();
         let shows_handle = is_native && !covers::has_exit(self.timeline, self.from.element);
+        // The handle of an image shows only what an exit has uncovered already.
+        let mut outgoing = self.stacking.parts(self.from).iter();
+        let plays_on = outgoing.any(|part| matches!(part.element.kind, ElementKind::Video(_)));
         let mut carried = BTreeMap::new();
         let mut staying = Vec::new();
         for SideCover {
@@ -188,8 +191,8 @@ impl<'a> Join<'a> {
                     },
                 );
             }
-            let needs_hold =
-                course != Course::Carried || parts.iter().any(|part| self.has_exit(part));
+            let needs_hold = course != Course::Carried
+                || plays_on && parts.iter().any(|part| self.has_exit(part));
             if shows_handle && edge == Edge::Last && needs_hold {
                 staying.push(cover);
             }

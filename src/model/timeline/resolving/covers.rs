@@ -109,7 +109,9 @@ impl<'a> Cover<'a> {
                 && covers_most(other.edges, self.edges)
                 && alpha(own) >= alpha(others)
         } else {
-            covers_most(self.edges, other.edges) || covers_most(other.edges, self.edges)
+            let height = |[_, top, _, bottom]: Edges| bottom - top;
+            (covers_most(self.edges, other.edges) || covers_most(other.edges, self.edges))
+                && 3.0 * height(self.edges) > height(other.edges)
         };
         discriminant(&own.kind) == discriminant(&others.kind)
             && own.has_backdrop() == others.has_backdrop()
@@ -351,13 +353,21 @@ pub(crate) fn is_covered(stacking: &Stacking<'_>, element: &Element) -> bool {
         || over(stacking, element, Kinds::COVER).next().is_some()
 }
 
+/// The footage that `upper` is over in some frame.
+pub(crate) fn footage_below<'a>(
+    stacking: &'a Stacking<'a>,
+    upper: &'a Footprint<'a>,
+) -> impl Iterator<Item = &'a Footprint<'a>> {
+    let below = stacking.near(Kinds::FOOTAGE, EVERYWHERE, &upper.frames, 0..upper.rank());
+    below.filter(move |lower| is_over(stacking, upper, lower))
+}
+
 /// Whether `element` is a cover, or holds one, and is over footage in some frame.
 pub(crate) fn is_over_footage(stacking: &Stacking<'_>, element: &Element) -> bool {
     stacking.get(element).is_some_and(|own| {
         let mut parts = stacking.parts(own).iter();
-        let mut below = stacking.near(Kinds::FOOTAGE, EVERYWHERE, &own.frames, 0..own.rank());
         parts.any(|part| stacking.is(part, Kinds::COVER))
-            && below.any(|lower| is_over(stacking, own, lower))
+            && footage_below(stacking, own).next().is_some()
     })
 }
 

@@ -64,7 +64,9 @@ fn a_morph_warns_of_what_it_cannot_move() {
         (vec![cover(json!({"duration": 1.2})), plain()], 1, ""),
         (vec![cover(exit), plain()], 1, ""),
         (vec![plain(), cover(json!({"width": 400}))], 1, ""),
-        (vec![label, plain()], 0, SECOND),
+        (vec![label.clone(), plain()], 0, SECOND),
+        // It only touches the clip's edge.
+        (vec![with(label, json!({"y": 462})), plain()], 1, ""),
         (vec![holder], 1, ""),
     ] {
         let body = morph(&elements);

@@ -7,6 +7,7 @@ use super::scene_tests::{block, media, scene, with};
 use super::warning_tests::{check, resolved};
 use crate::composition::{Json, Limits, ViolationCode, validate_request};
 use crate::scene::{Evaluated, Node};
+use crate::timeline::resolving::hold;
 use crate::timeline::testing::Lines;
 
 fn timed(id: &str, time: f64, duration: f64) -> Value {
@@ -270,6 +271,11 @@ fn what_starts_or_ends_with_a_clip_goes_through_its_transition() {
             "{body}"
         );
     }
+    let photo = media("image", timed("a", 0.0, 2.0));
+    let leaving = with(own.clone(), json!({"motion": exit}));
+    let mut still = joined("push_left", &[leaving]);
+    still["elements"][1] = photo;
+    assert_eq!(hold::extended(&resolved(&still).0).count(), 0);
     let mut grouped = joined("push_left", &[own]);
     grouped["groups"] = json!([{"id": "g", "member_ids": ["c"], "animations": exit}]);
     assert_eq!(drawn(&grouped, 70), "(a c > b)");

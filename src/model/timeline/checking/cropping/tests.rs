@@ -20,6 +20,7 @@ fn only_a_free_video_is_contained() {
     for (elements, contained, warnings) in [
         (vec![title(false), portrait(&none)], 1, ""),
         (vec![bar(2), portrait(&none)], 1, ""),
+        (vec![portrait(&none), wide(&json!({"blur": 30}))], 1, ""),
         (
             vec![portrait(&none), portrait(&json!({"time": 1.5}))],
             2,

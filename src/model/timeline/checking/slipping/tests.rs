@@ -32,6 +32,22 @@ fn a_redaction_fails_while_it_rests_and_its_footage_moves() {
         (json!([blur(none()), moving()]), "0..120"),
         (json!([blur(none()), clip(motion("slide_left"))]), "0..31"),
         (json!([blur(none()), clip(zoom())]), "30..61"),
+        (
+            json!([
+                blur(none()),
+                clip(
+                    json!({"keyframes": {"x": [{"time": 0, "value": "150%"}, {"time": 4, "value": "50%"}]}})
+                )
+            ]),
+            "0..120",
+        ),
+        (
+            json!([
+                blur(none()),
+                clip(json!({"motion": [{"type": "slide_left", "duration": 4}]}))
+            ]),
+            "0..120",
+        ),
         (json!([blur(none()), clip(drift())]), "0..120"),
         (
             json!([blur(none()), scene(motion("ken_burns_in"), &[clip(none())])]),

@@ -204,10 +204,13 @@ fn a_label_beside_the_clip_stays_with_its_background_but_captions_leave() {
 #[test]
 fn the_next_title_or_slide_replaces_one_that_stays() {
     let title = json!({"type": "text", "text": "A", "background": true});
+    let card = json!({"type": "box", "background_color": "navy", "width": 600, "height": 300, "elements": [{"type": "text", "text": "A"}]});
     let bar = block(json!({"width": 90}));
     for (first, changes, is_replaced) in [
         (&title, json!({"text": "Longer"}), true),
         (&title, json!({"y": 50}), false),
+        (&card, json!({"height": 120}), true),
+        (&card, json!({"height": 90}), false),
         (
             &json!({"type": "scene", "background_color": "#0008"}),
             json!({}),
@@ -224,13 +227,14 @@ fn the_next_title_or_slide_replaces_one_that_stays() {
         let timeline = inked_timeline(&body, vec![clip()]);
         assert!(draws(&timeline, 0, 59), "{body}");
         assert_eq!(draws(&timeline, 0, 60), !is_replaced, "{body}");
-        assert_eq!(draws(&timeline, 1, 119), is_replaced, "{body}");
+        let next = timeline.composition.children(None).nth(1).unwrap().index;
+        assert_eq!(draws(&timeline, next, 119), is_replaced, "{body}");
     }
 }
 
 #[test]
-fn a_bar_stays_in_place_until_the_next_has_entered() {
-    let keys = json!({"x": [{"time": 1, "value": 640}, {"time": 2, "value": 0}]});
+fn a_bar_stays_as_it_is_until_the_next_has_entered() {
+    let keys = json!({"opacity": [{"time": 1, "value": 100}, {"time": 2, "value": 0}]});
     let first = block(json!({"width": 90, "duration": 1, "keyframes": keys}));
     let next = block(json!({"width": 90, "time": 2, "duration": 2, "motion": [{"type": "fade"}]}));
     let body = json!({"duration": 4, "elements": [first, next, held(json!({}))]});

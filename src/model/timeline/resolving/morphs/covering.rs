@@ -122,23 +122,31 @@ pub(super) fn find(
         else {
             continue;
         };
-        // A label or an inset that the request pairs is meant to move off.
-        let is_meant_to_move = |cover: &Footprint<'_>| {
-            let whole = covers::whole(stacking, cover, subject, edge);
-            (is_paired(whole.element) || is_paired(cover.element))
-                && !covers::is_graphic(stacking, whole)
-        };
-        let covers = covers::above(stacking, subject, EVERYWHERE, &shown);
-        for cover in
-            Vec::from_iter(covers.filter(|cover| counts(cover) && !is_meant_to_move(cover)))
-        {
-            let cover = cover.element;
+        let covers =
+            covers::above(stacking, subject, EVERYWHERE, &shown).filter(|cover| counts(cover));
+        let mut tied = Vec::new();
+        for cover in covers {
             let upper = traces
-                .entry(cover.index)
-                .or_insert_with(|| Trace::of(cover, &mut samples));
-            if upper.as_ref().is_some_and(|upper| upper.hides(&trace)) {
-                tie(survey, subject.element, cover);
+                .entry(cover.rank())
+                .or_insert_with(|| Trace::of(cover.element, &mut samples));
+            let Some(upper) = upper.as_ref().filter(|upper| upper.hides(&trace)) else {
+                continue;
+            };
+            // A label or an inset counts if it is on footage. One that the request pairs is meant to move off.
+            let whole = covers::whole(stacking, cover, subject, edge);
+            let is_on_footage = subject.is_footage()
+                && (covers_most(trace.bounds, upper.bounds)
+                    || covers_most(upper.bounds, trace.bounds));
+            let is_free = is_paired(whole.element) || is_paired(cover.element);
+            if cover.element.has_backdrop()
+                || covers::is_graphic(stacking, whole)
+                || is_on_footage && !is_free
+            {
+                tied.push(cover.element);
             }
+        }
+        for cover in tied {
+            tie(survey, subject.element, cover);
         }
     }
     Some(())
