@@ -22,7 +22,7 @@ CASES: dict[str, list[Json]] = {
 
 
 def measure(binary: Path, media: Path) -> bool:
-    """Returns whether each case is within its bound. A hidden region is cheaper to encode, so one figure leaves that out."""
+    """Returns whether each case is within its bound. One figure leaves out that a region is cheaper to encode."""
     sources.derive(media)
     files = [media / "redacted.mp4", media / "plain.mp4"]
     results = []

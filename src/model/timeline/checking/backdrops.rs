@@ -138,14 +138,16 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The content whose ink it is over, from the bottom up, unless an opaque scene around it hides that.
-    fn subjects(&self) -> Vec<&'a Footprint<'a>> {
-        let mut scenes = self.stacking.ancestors(self.upper);
+    /// The content that it `is_over`, from the bottom up, unless an opaque scene around it hides that.
+    fn subjects(&self, is_over: impl Fn(&Footprint<'_>) -> bool) -> Vec<&'a Footprint<'a>> {
+        let upper = self.upper;
+        let mut scenes = self.stacking.ancestors(upper);
         let home = scenes.find(|scene| self.is_self_contained(scene));
-        let ranks = home.map_or(0, Footprint::rank)..self.upper.rank();
-        let mut below = self
-            .meeting(Kinds::CONTENT, ranks)
-            .filter(|lower| lower.touches(self.upper.bounds));
+        let ranks = home.map_or(0, Footprint::rank)..upper.rank();
+        let near = self
+            .stacking
+            .near(Kinds::CONTENT, upper.bounds, &upper.own, ranks);
+        let mut below = near.filter(|lower| overlap(&lower.own, &upper.own) && is_over(lower));
         let mut subjects = Vec::from_iter(below.by_ref().take(self.limit));
         subjects.extend(below.rev().take(self.limit));
         subjects.sort_by_key(|subject| subject.rank());
@@ -342,7 +344,9 @@ impl<'a> Reader<'a> {
         let pixelates = matches!(&filter.element.kind, ElementKind::Shape(shape) if shape.backdrop_pixelate > 0.0);
         let mut exposed = Vec::new();
         let mut subject = None;
-        let subjects = self.subjects();
+        let subjects = self.subjects(|lower| {
+            intersection(lower.bounds, filter.bounds).is_some() && lower.touches(filter.bounds)
+        });
         for lower in &subjects {
             // Frosted glass that spans several shots hides nothing in particular.
             let is_tied = is_redaction || pixelates || spans(&lower.drawn, &filter.own);
@@ -387,7 +391,10 @@ impl<'a> Reader<'a> {
 
     /// The failure of a redaction that rests while the footage below it moves.
     fn slipped(&self, moves: &Moves<'a>) -> Vec<Warning> {
-        let subjects = self.subjects();
+        // Moving footage may be elsewhere in the middle of its time.
+        let subjects = self.subjects(|lower| {
+            lower.travels || intersection(lower.reach, self.upper.bounds).is_some()
+        });
         let footage = subjects.iter().rev().filter(|lower| lower.is_footage());
         let slipping = footage
             .map(|lower| (lower, moves.slips(self.upper, lower)))

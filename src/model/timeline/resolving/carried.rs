@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::covers::{self, Cover, Edge, Subject};
 use super::hold::{HeldElements, Hold, Motions};
 use crate::composition::{Element, ElementKind, Rgba};
-use crate::scene::{Content, Layer, Rect};
+use crate::scene::{Camera, Content, Homography, Layer, Rect};
 use crate::timeline::checking::backdrops::is_redaction;
 use crate::timeline::checking::footprint::{
     Footprint, Frames, Opacity, encloses, meet, overlap, shared, spans,
@@ -263,13 +263,37 @@ impl<'a> Join<'a> {
 
     /// Whether both have one canvas, and no transition takes `cover` meanwhile.
     fn is_reachable(&self, cover: &'a Footprint<'a>, side: &'a Footprint<'a>) -> bool {
-        let is_direct = |one: &'a Footprint<'a>, other: &Footprint<'_>| {
-            let scenes = self.stacking.ancestors(one);
-            scenes
-                .take_while(|scene| !other.is_part_of(scene))
-                .all(|scene| covers::is_open(scene.element))
+        let around_cover = self
+            .stacking
+            .ancestors(cover)
+            .take_while(|scene| !side.is_part_of(scene));
+        let around_side = self
+            .stacking
+            .ancestors(side)
+            .take_while(|scene| !cover.is_part_of(scene));
+        let mut isolated = around_cover
+            .chain(around_side.filter(|scene| !self.keeps_canvas(scene.element)))
+            .filter(|scene| !covers::is_open(scene.element));
+        isolated.next().is_none() && !self.is_in_transition(cover, side)
+    }
+
+    /// Whether a scene's elements are where they would be in the list around it, during the transition.
+    fn keeps_canvas(&self, scene: &Element) -> bool {
+        let timeline = self.timeline;
+        let is_in_place = |frame| {
+            let at = timeline.time_of(frame);
+            timeline.scene_zoom(scene, at).is_none()
+                && timeline.unclipped_layer(scene, at).is_some_and(|layer| {
+                    layer.transform == Homography::IDENTITY
+                        && layer.size == timeline.canvas_of(scene)
+                        && (layer.camera, layer.part) == (Camera::STILL, Rect::UNIT)
+                })
         };
-        is_direct(cover, side) && is_direct(side, cover) && !self.is_in_transition(cover, side)
+        !timeline.composition.is_hosted()
+            && scene.flex().is_none()
+            && [self.frames.start, self.frames.end - 1]
+                .into_iter()
+                .all(is_in_place)
     }
 
     /// Whether `cover`, or a scene around it that does not hold `side`, is a side of a transition meanwhile.

@@ -311,6 +311,26 @@ fn covers_follow_clips_in_scenes_insets_and_overlaps() {
             "(a c > b)",
         ),
         (
+            json!([
+                c,
+                scene(
+                    json!({"transitions": push, "opacity": 99}),
+                    &[a.clone(), b.clone()]
+                )
+            ]),
+            "(a c > b)",
+        ),
+        (
+            json!([
+                c,
+                scene(
+                    json!({"transitions": push, "scale": 90}),
+                    &[a.clone(), b.clone()]
+                )
+            ]),
+            "(a > b) c",
+        ),
+        (
             json!([c, bar("d", 2.0, 2.0), inset(a.clone()), inset(b.clone())]),
             "(a c > b d)",
         ),

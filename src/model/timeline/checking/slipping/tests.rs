@@ -34,6 +34,13 @@ fn a_redaction_fails_while_it_rests_and_its_footage_moves() {
         (json!([blur(none()), clip(zoom())]), "30..61"),
         (
             json!([
+                blur(json!({"x": 200})),
+                clip(json!({"motion": [{"type": "slide_left", "duration": 4}]}))
+            ]),
+            "0..120",
+        ),
+        (
+            json!([
                 blur(none()),
                 clip(
                     json!({"keyframes": {"x": [{"time": 0, "value": "150%"}, {"time": 4, "value": "50%"}]}})
