@@ -10,9 +10,9 @@ use super::Level;
 
 impl Level {
     /// The newest level that this build supports.
-    pub const NEWEST: Self = Self(25);
+    pub const NEWEST: Self = Self(26);
     /// The level of the previous release. Below it, a cluster only replays its log and waits for the raise.
-    pub const SERVING: Self = Self(22);
+    pub const SERVING: Self = Self(25);
     /// The level of a new log, and of builds without levels.
     pub const FIRST: Self = Self(0);
 
@@ -86,6 +86,10 @@ impl Level {
     pub const ROW_FAILURES: Self = Self(24);
     /// A render is not purged while unfinished work reads its files, and a batch's retry has the links of its original.
     pub const READERS: Self = Self(25);
+    /// Deliveries to one key run one at a time, and none replaces the file of a render that was accepted later.
+    pub const DELIVERY_ORDER: Self = Self(26);
+    /// An output with a destination does not expire before it is delivered.
+    pub const UNDELIVERED_OUTPUTS: Self = Self(26);
 
     /// The level, if this build supports it.
     ///
