@@ -29,7 +29,7 @@ impl Timeline {
         at: MediaTime,
     ) -> Option<Cow<'a, Element>> {
         let mut reflowed = Cow::Borrowed(element);
-        if let Some(bounds) = self.boxes.reflow.bounds(element.index, Some(at)) {
+        if let Some(bounds) = hold::reflowed_bounds(self, element, at) {
             flex::place(reflowed.to_mut().visual_mut()?, bounds);
         }
         if !element.is_animated() {
@@ -105,10 +105,15 @@ impl Timeline {
         canvas: (f64, f64),
     ) -> Option<Cow<'a, Visual>> {
         let mut visual = Cow::Borrowed(element.visual()?);
-        if let Some(bounds) = self.boxes.reflow.bounds(element.index, at) {
+        let bounds = match at {
+            Some(at) => hold::reflowed_bounds(self, element, at),
+            None => self.boxes.reflow.bounds(element.index, None),
+        };
+        if let Some(bounds) = bounds {
             flex::place(visual.to_mut(), bounds);
         }
         if let Some(keys) = &element.common().keyframes {
+            let at = at.map(|at| hold::keyframe_time(self, element, at));
             let seconds = at.map_or(f64::MAX, |at| (at - element.common().time).as_f64());
             keys.apply(visual.to_mut(), &Sample::at(seconds, canvas));
         }

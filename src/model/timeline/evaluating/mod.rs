@@ -3,6 +3,7 @@
 pub(super) mod aims;
 pub(super) mod boxes;
 pub(super) mod captions;
+pub(super) mod carried;
 pub(super) mod close_up;
 pub(super) mod drawn;
 pub(super) mod evaluate;

@@ -124,7 +124,7 @@ impl Timeline {
             if !passages
                 .iter()
                 .any(|passage| passage.touches(element.index))
-                && !crate::timeline::resolving::carried::is_carried(self, element, frame, view)
+                && !super::carried::is_carried(self, element, frame, view)
             {
                 let nodes = self.nodes_of(element, frame, at, view).into_iter();
                 stack.extend(nodes.map(|placed| Placed { order, ..placed }));

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
 use shaders::clock::Clock;
 
+use super::carried;
 use super::drawn::{Edges, both, drawn};
 use super::layout;
 use super::looks;
@@ -17,7 +18,7 @@ use crate::composition::time::MediaTime;
 use crate::composition::{Element, Transition, Warning, WarningCode};
 use crate::scene::{Change, Layer, Node, Rect};
 use crate::timeline::Timeline;
-use crate::timeline::resolving::{carried, covers};
+use crate::timeline::resolving::covers;
 
 /// A part of the canvas that is all of it for the eye.
 const NEARLY_ALL: f64 = 0.98;

@@ -7,17 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::covers::{self, Cover, Edge, Subject};
 use super::hold::{HeldElements, Hold, Motions};
-use crate::composition::{Element, ElementKind, Rgba};
-use crate::scene::{Camera, Content, Homography, Layer, Rect};
+use crate::composition::ElementKind;
 use crate::timeline::checking::backdrops::is_redaction;
 use crate::timeline::checking::footprint::{
     Footprint, Frames, Opacity, encloses, meet, overlap, shared, spans,
 };
 use crate::timeline::checking::stacking::{EVERYWHERE, Kinds, Stacking};
-use crate::timeline::evaluating::drawn::{both, clipped, intersection, of_rect};
-use crate::timeline::evaluating::motion_blur::translation;
-use crate::timeline::evaluating::nesting::{View, with_nested};
-use crate::timeline::evaluating::stack::Placed;
+use crate::timeline::evaluating::carried::into_side;
 use crate::timeline::{Passage, Timeline};
 
 /// Bounds the layers of a frame in which many transitions happen below many covers.
@@ -35,7 +31,7 @@ pub(crate) struct Carried {
 }
 
 impl Carried {
-    fn is_at(&self, frame: FrameIndex) -> bool {
+    pub(crate) fn is_at(&self, frame: FrameIndex) -> bool {
         (self.frames.start..self.frames.end).contains(&frame.0)
     }
 }
@@ -93,7 +89,7 @@ pub(crate) fn find(timeline: &Timeline) -> (CarriedCovers, HeldElements) {
 enum Course {
     /// It belongs to that side, or the transition would lift the side over it.
     Carried,
-    /// It spans the cut, or is on another canvas.
+    /// It spans the cut, or cannot be drawn on the canvas of that side.
     InPlace,
     /// It is an inset under a cover that stays in place.
     Pinned,
@@ -261,39 +257,29 @@ impl<'a> Join<'a> {
                 || is_redaction(self.timeline, cover.element))
     }
 
-    /// Whether both have one canvas, and no transition takes `cover` meanwhile.
+    /// Whether `cover` can be drawn on the canvas of `side`, and no transition takes it meanwhile.
     fn is_reachable(&self, cover: &'a Footprint<'a>, side: &'a Footprint<'a>) -> bool {
-        let around_cover = self
-            .stacking
-            .ancestors(cover)
-            .take_while(|scene| !side.is_part_of(scene));
-        let around_side = self
-            .stacking
-            .ancestors(side)
-            .take_while(|scene| !cover.is_part_of(scene));
-        let mut isolated = around_cover
-            .chain(around_side.filter(|scene| !self.keeps_canvas(scene.element)))
-            .filter(|scene| !covers::is_open(scene.element));
-        isolated.next().is_none() && !self.is_in_transition(cover, side)
-    }
-
-    /// Whether a scene's elements are where they would be in the list around it, during the transition.
-    fn keeps_canvas(&self, scene: &Element) -> bool {
         let timeline = self.timeline;
-        let is_in_place = |frame| {
-            let at = timeline.time_of(frame);
-            timeline.scene_zoom(scene, at).is_none()
-                && timeline.unclipped_layer(scene, at).is_some_and(|layer| {
-                    layer.transform == Homography::IDENTITY
-                        && layer.size == timeline.canvas_of(scene)
-                        && (layer.camera, layer.part) == (Camera::STILL, Rect::UNIT)
-                })
+        let is_direct = |one: &'a Footprint<'a>, other: &Footprint<'_>| {
+            let scenes = self.stacking.ancestors(one);
+            scenes
+                .take_while(|scene| !other.is_part_of(scene))
+                .all(|scene| covers::is_open(scene.element))
         };
-        !timeline.composition.is_hosted()
-            && scene.flex().is_none()
-            && [self.frames.start, self.frames.end - 1]
-                .into_iter()
-                .all(is_in_place)
+        let is_mapped = |frame| {
+            into_side(
+                timeline,
+                cover.element,
+                side.element,
+                timeline.time_of(frame),
+            )
+            .is_some()
+        };
+        let has_canvas = is_direct(side, cover)
+            || !timeline.composition.is_hosted()
+                && is_mapped(self.frames.start)
+                && is_mapped(self.frames.end - 1);
+        has_canvas && is_direct(cover, side) && !self.is_in_transition(cover, side)
     }
 
     /// Whether `cover`, or a scene around it that does not hold `side`, is a side of a transition meanwhile.
@@ -348,7 +334,7 @@ impl<'a> Join<'a> {
     fn stays(
         &self,
         cover: &Cover<'_>,
-        side: &Footprint<'_>,
+        side: &'a Footprint<'a>,
         outside: &[&Footprint<'_>],
     ) -> Option<bool> {
         let own = cover.footprint;
@@ -372,11 +358,20 @@ impl<'a> Join<'a> {
         if !during.is_empty() && lower.iter().any(is_inset) {
             return None;
         }
-        Some(lower.iter().any(|other| {
-            (own.travels || other.travels || meet(other.ink, cover.edges))
-                && overlap(&other.drawn, &during)
-                && !is_under_side(other)
-        }))
+        let mut scenes = self
+            .stacking
+            .ancestors(side)
+            .take_while(|scene| !own.is_part_of(scene));
+        let is_cut_off = scenes
+            .any(|scene| !covers::is_open(scene.element) && !encloses(scene.bounds, cover.edges));
+        Some(
+            is_cut_off
+                || lower.iter().any(|other| {
+                    (own.travels || other.travels || meet(other.ink, cover.edges))
+                        && overlap(&other.drawn, &during)
+                        && !is_under_side(other)
+                }),
+        )
     }
 }
 
@@ -393,81 +388,4 @@ fn with_handles(own: &Frames, clip: &Frames) -> Frames {
         own.end
     };
     start..end
-}
-
-/// The covers of both sides of a transition.
-pub(crate) fn of_passage<'a>(
-    timeline: &'a Timeline,
-    passage: &'a Passage,
-) -> impl Iterator<Item = &'a Element> {
-    let frames = passage.frames.start..passage.frames.end;
-    let sides = [passage.from, passage.to].into_iter();
-    sides
-        .flat_map(|side| timeline.carried.of_side(side))
-        .filter(move |cover| frames.contains(&cover.frames.start))
-        .filter_map(|cover| timeline.composition.elements.get(cover.element))
-}
-
-/// Whether transitions draw `element` in `frame`, instead of its list.
-pub(crate) fn is_carried(
-    timeline: &Timeline,
-    element: &Element,
-    frame: FrameIndex,
-    view: View<'_>,
-) -> bool {
-    let own = timeline.carried.of_element(element.index).iter();
-    let mut own = own.filter(|cover| cover.is_at(frame)).peekable();
-    view.carries_covers && own.peek().is_some() && own.all(|cover| !cover.stays)
-}
-
-/// The layer that `draw` gives of the `side` of a transition, composited with its covers if it has any. `part` is the area of
-/// the transition, in pixels.
-pub(crate) fn with_covers(
-    timeline: &Timeline,
-    side: &Element,
-    frame: FrameIndex,
-    part: Rect,
-    view: View<'_>,
-    draw: impl Fn(View<'_>) -> Option<Layer>,
-) -> Option<Layer> {
-    let covers: Vec<&Element> = timeline
-        .carried
-        .of_side(side.index)
-        .iter()
-        .filter(|cover| view.carries_covers && cover.is_at(frame))
-        .filter_map(|cover| timeline.composition.elements.get(cover.element))
-        .collect();
-    if covers.is_empty() {
-        return draw(view);
-    }
-    let at = timeline.time_of(frame.0);
-    let canvas = [0.0, 0.0, view.pixels().0, view.pixels().1];
-    let bounds = covers.iter().chain([&side]).filter_map(|element| {
-        let layer = timeline.viewed_layer(element, at, view)?;
-        Some(timeline.layer_bounds(element, &layer, at).unwrap_or(canvas))
-    });
-    let area = clipped(bounds.fold(of_rect(part), both), view.pixels());
-    let (inner, corner) = view.window(intersection(area, canvas)?);
-    let mut stack = Vec::from_iter(draw(inner).map(|layer| Placed::of(layer, Some(side.index))));
-    // A worker writes plans, so covers could form a cycle.
-    let mut cover_view = inner;
-    cover_view.carries_covers = false;
-    for cover in covers {
-        let Some((first, last)) = timeline.frames_of_element(cover) else {
-            continue;
-        };
-        let held = FrameIndex(frame.0.clamp(first, last));
-        let at = timeline.drawn_at(cover, at).unwrap_or(at);
-        let mut view = cover_view;
-        // A video freezes, or it would show what was trimmed off.
-        if held != frame && matches!(cover.kind, ElementKind::Video(_)) {
-            view.footage_time = Some(timeline.time_of(held.0));
-        }
-        stack.extend(timeline.nodes_of(cover, held, at, view));
-    }
-    let outer = Layer {
-        transform: translation(corner),
-        ..Layer::plain(Content::Shape, inner.pixels())
-    };
-    with_nested(outer, timeline.finish(stack, Rgba::NOTHING, inner))
 }

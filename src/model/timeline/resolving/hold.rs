@@ -251,6 +251,38 @@ pub(crate) fn keyframe_time(timeline: &Timeline, element: &Element, at: MediaTim
     }
 }
 
+/// The bounds of a reflowed element in its box. One that stays with a held frame keeps its place while its boxes close up.
+pub(crate) fn reflowed_bounds(
+    timeline: &Timeline,
+    element: &Element,
+    at: MediaTime,
+) -> Option<[f64; 4]> {
+    let bounds = |element: &Element, at| timeline.boxes.reflow.bounds(element.index, Some(at));
+    let mut own = bounds(element, at)?;
+    let last = frozen_time(timeline, element, at);
+    if last == at || timeline.holds.get(element).is_none() {
+        return Some(own);
+    }
+    own = bounds(element, last)?;
+    let boxes = timeline.composition.ancestors(element);
+    for outer in
+        boxes.take_while(|outer| outer.is_reflowed() && timeline.holds.get(outer).is_none())
+    {
+        let corner = |at| {
+            Some(
+                timeline
+                    .placement(&*timeline.keyframed(outer, at)?)?
+                    .transform
+                    .apply((0.0, 0.0)),
+            )
+        };
+        let (before, now) = corner(last).zip(corner(at))?;
+        own[0] += before.0 - now.0;
+        own[1] += before.1 - now.1;
+    }
+    Some(own)
+}
+
 /// The span of an element's motions, and by how much a hold delays its exits.
 pub(crate) fn motion_span(
     timeline: &Timeline,
@@ -450,6 +482,18 @@ pub(crate) fn with_covers(timeline: &Timeline) -> HeldElements {
             shown: frame..timeline.frame_from(until),
         };
         let covers = covers::of(&stacking, &subject);
+        // Its keyframes would move it from under them at a time that the request does not show.
+        let mut passages = stacking.passages_of(element.index).iter();
+        let has_end = element.common().stated.has("duration")
+            || passages.any(|passage| passage.from == element.index);
+        if footprint.travels
+            && !has_end
+            && !covers.is_empty()
+            && held.stretched_end(element).is_some()
+        {
+            let motions = Motions::ExitDelayed;
+            held.0.insert(element.index, Hold { until, motions });
+        }
         let shown_longer = covers
             .iter()
             .filter(|cover| !spans(&cover.footprint.own, &subject.shown));

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::scene_tests::{block, media, scene, with};
 use super::warning_tests::{check, resolved};
 use crate::composition::{Json, Limits, ViolationCode, validate_request};
-use crate::scene::{Evaluated, Node};
+use crate::scene::{Evaluated, Layer, Node};
 use crate::timeline::resolving::hold;
 use crate::timeline::testing::Lines;
 
@@ -324,7 +324,7 @@ fn covers_follow_clips_in_scenes_insets_and_overlaps() {
             json!([
                 c,
                 scene(
-                    json!({"transitions": push, "scale": 90}),
+                    json!({"transitions": push, "z_rotation": 9}),
                     &[a.clone(), b.clone()]
                 )
             ]),
@@ -360,6 +360,34 @@ fn covers_follow_clips_in_scenes_insets_and_overlaps() {
     let mut raised = joined("fade", &[filter(0.0, 4.0), bar("c", 0.0, 4.0)]);
     raised["transitions"][0]["z_index"] = 2.into();
     assert_eq!(drawn(&raised, 50), "c (a f > b f)");
+}
+
+#[test]
+fn a_cover_keeps_its_place_on_the_canvas_inside_a_scaled_scene() {
+    let shots = [shot("a", 0.0, 2.0), shot("b", 2.0, 2.0)];
+    let fields =
+        json!({"transitions": [{"type": "push_up", "duration": 1}], "scale": 50, "x": 400});
+    let cover = with(bar("c", 0.0, 2.0), json!({"x": 300, "y": 400}));
+    let body = json!({"elements": [cover, scene(fields, &shots)]});
+    assert_eq!(drawn(&body, 50), "(a c > b)");
+    // From the scene's layer through the side's to the cover's.
+    let evaluated = resolved(&body).0.evaluate(FrameIndex(50));
+    let layers = evaluated.all_layers();
+    let [(scene, _), (side, _), _, (cover, _), ..] = layers[..] else {
+        panic!("{layers:?}");
+    };
+    let out_of = |layer: &Layer, (x, y): (f64, f64)| {
+        let inner = &layer.nested.as_ref().unwrap().scene;
+        let area = layer.area;
+        layer.transform.apply((
+            area.x + x * area.width / f64::from(inner.width),
+            area.y + y * area.height / f64::from(inner.height),
+        ))
+    };
+    for (corner, expected) in [((0.0, 0.0), (255.0, 380.0)), (cover.size, (345.0, 420.0))] {
+        let (x, y) = out_of(scene, out_of(side, cover.transform.apply(corner)));
+        assert!((x - expected.0).hypot(y - expected.1) < 0.01, "{x}, {y}");
+    }
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The covers of held shots.
 
 use super::*;
+use crate::timeline::tests::scene_tests::layers;
 
 #[test]
 fn a_hold_ends_where_it_or_its_cover_would_hide_something() {
@@ -92,4 +93,35 @@ fn a_redaction_covers_the_whole_hold() {
             }
         }
     }
+}
+
+#[test]
+fn neither_a_cover_nor_its_footage_moves_in_a_hold() {
+    let bar = block(json!({"duration": 2, "width": 90, "height": 40}));
+    let closing =
+        |child: &Value| json!({"type": "box", "x": 300, "reflow": 0.2, "elements": [child]});
+    let zoom =
+        json!({"keyframes": {"zoom": [{"time": 2, "value": 100}, {"time": 4, "value": 250}]}});
+    for elements in [
+        json!([closing(&bar), clip(json!({}))]),
+        json!([{"type": "box", "elements": [closing(&bar)]}, clip(json!({}))]),
+        json!([bar, clip(zoom.clone())]),
+    ] {
+        let (timeline, _) = resolved(&json!({"duration": 5, "elements": elements}));
+        let places = |frame| {
+            let layers = layers(&timeline, frame).into_iter();
+            Vec::from_iter(
+                layers.map(|layer| (layer.content, layer.area, layer.transform.apply((0.0, 0.0)))),
+            )
+        };
+        assert_eq!(places(59).len(), 2, "{elements}");
+        assert_eq!(
+            [places(62), places(149)],
+            [places(59), places(59)],
+            "{elements}"
+        );
+    }
+    // Without a cover, its keyframes continue.
+    let (timeline, _) = resolved(&json!({"duration": 5, "elements": [clip(zoom)]}));
+    assert_eq!(layers(&timeline, 149)[0].area.width, 3200.0);
 }
