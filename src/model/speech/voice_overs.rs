@@ -152,3 +152,19 @@ fn final_volume(element: &Element) -> f64 {
     let last = keyframes.and_then(|keyframes| keyframes.volume.as_ref()?.last());
     last.map_or(1.0, |keyframe| keyframe.value)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::speech::Speech;
+
+    #[test]
+    fn cached_verdicts_of_version_1_are_read() {
+        let entry: Speech = serde_json::from_str(include_str!("verdicts-1.json")).unwrap();
+        let verdict = |cut| entry.verdict(Remainder::new(1, (0, 60_000), cut));
+        assert_eq!(verdict(2_000), Some(Verdict::SpeechWithPauses));
+        assert_eq!(verdict(30_000), Some(Verdict::Speech));
+        assert_eq!(verdict(58_000), Some(Verdict::NoSpeech));
+        assert_eq!(verdict(3_000), None);
+    }
+}
