@@ -14,7 +14,7 @@ RELEASE = $(CARGO_RELEASE) build --profile $(PROFILE) --locked --workspace --bin
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 BIN = $(TARGET)/$(PROFILE)
 # The release from which the nightly tests upgrade.
-LAST_RELEASE ?= 666164a1b473086d6175d39b76fd9cb25f262508
+LAST_RELEASE ?= 6d9c0a9d752099028096367123812bc6e75198fb
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## (.*)/\1\t\2/' | expand -t 14

@@ -122,7 +122,7 @@ impl Default for FixedFlags {
 /// The stages and meters of an [`Assignment`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Extension {
-    /// Render nodes of 0.1.5 expect these first.
+    /// Render nodes of 0.2.0 expect these first.
     pub fixed: FixedFlags,
     /// The stage of an auxiliary task.
     pub stage: Option<Stage>,

@@ -226,7 +226,7 @@ impl Edge {
             self.parts.store.admit(Purpose::Source, size)?;
         }
         let id = new.asset;
-        let command = self.creation_of(NewReader::Asset(new), renders);
+        let command = NewReader::Asset(new).reading(renders);
         match self.propose(command).await? {
             Outcome::AssetCreated(id) => {
                 Ok(Created::New(self.asset_caught_up(id, |_| true).await?))

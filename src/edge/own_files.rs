@@ -1,10 +1,8 @@
 //! Recognises the signed links to a workspace's own render files among a request's sources. Every other URL is downloaded
 //! behind the address guard.
 
-use std::collections::BTreeSet;
-
-use cluster::command::{Command, NewReader, RecordId};
-use cluster::model::{JobId, Level, LogTime, TaskId};
+use cluster::command::RecordId;
+use cluster::model::{JobId, LogTime, TaskId};
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -142,14 +140,6 @@ impl Shared {
             object: artifact.and_then(|artifact| link.part.object_of(artifact)),
             ..link.lost_file()
         }))
-    }
-
-    /// The command that creates `new`. It protects the files of `renders` from a purge, if the cluster's level can.
-    pub(crate) fn creation_of(&self, new: NewReader, mut renders: BTreeSet<JobId>) -> Command {
-        if self.state().level < Level::READERS {
-            renders.clear();
-        }
-        new.reading(renders)
     }
 
     /// The 409 for a purge of this `noun`, which includes a file of `render` that `reader` uses.

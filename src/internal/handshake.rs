@@ -12,7 +12,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PROTOCOL: u32 = 1;
 
 /// The previous release. A cluster of an older one is stopped for its upgrade.
-const OLDEST_PEER: &str = "0.1.5";
+const OLDEST_PEER: &str = "0.2.0";
 
 const VERSION_HEADER: HeaderName = HeaderName::from_static("framelane-version");
 const PROTOCOL_HEADER: HeaderName = HeaderName::from_static("framelane-protocol");
@@ -147,10 +147,11 @@ mod tests {
         let handshake = Handshake::default();
         for (version, is_accepted) in [
             ("0.1.0", false),
-            ("0.1.4", false),
-            ("0.1.5", true),
-            ("0.1.10", true),
+            ("0.1.5", false),
+            ("0.1.10", false),
+            ("0.2.0", true),
             ("0.3.0-rc.1", true),
+            ("0.10.0", true),
         ] {
             let mut headers = HeaderMap::new();
             handshake.sign(&mut headers);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::coordinator::Timing;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::quota::SharedQuota;
 use super::{DestinationSettings, Limits, Role, Settings, SettingsError};
@@ -24,23 +24,11 @@ pub struct SharedSettings {
     segment_pixels: u64,
     quota: SharedQuota,
     artifacts: Duration,
-    // A coordinator of 0.1.5 omits those of the following fields that are last and empty.
     /// Workspaces and prefix of the destinations that have any.
-    #[serde(default, deserialize_with = "empty_if_absent")]
     access: BTreeMap<String, (Vec<String>, String)>,
-    #[serde(default, deserialize_with = "empty_if_absent")]
     encoder_threads: u8,
-    #[serde(default, deserialize_with = "empty_if_absent")]
     parallel_audio: bool,
-    #[serde(default, deserialize_with = "empty_if_absent")]
     strict_quota: bool,
-}
-
-/// bincode has no optional fields: an absent last one is an error.
-fn empty_if_absent<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
-    from: D,
-) -> Result<T, D::Error> {
-    Ok(T::deserialize(from).unwrap_or_default())
 }
 
 impl Settings {
@@ -310,20 +298,5 @@ mod tests {
         assert_eq!(node.shared(), coordinator.shared());
         assert_eq!(node.quota, coordinator.quota);
         assert_eq!(node.render.slots, 0, "its slots are its own");
-    }
-
-    #[test]
-    fn the_shared_settings_of_the_previous_release_are_read() {
-        let mut coordinator = Settings::default();
-        coordinator.render.encoder_threads = 0;
-        coordinator.render.parallel_audio = false;
-        coordinator.quota.strict = false;
-        let bytes = cluster::codec::encode(&coordinator.shared()).unwrap();
-        for omitted in 0..=4 {
-            let mut node = Settings::default();
-            node.render.parallel_audio = true;
-            node.adopt(cluster::codec::decode(&bytes[..bytes.len() - omitted]).unwrap());
-            assert_eq!(node.shared(), coordinator.shared(), "{omitted}");
-        }
     }
 }

@@ -156,7 +156,7 @@ async fn deleting_needs_the_level_and_the_owning_workspace() {
         assert_error(
             &world.ask("POST", &path, Some(&own)).await,
             503,
-            "needs level 22",
+            "needs level 25",
         );
     }
     assert_eq!(world.coordinator.state(), state, "nothing was proposed");

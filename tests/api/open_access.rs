@@ -29,6 +29,13 @@ fn erase(world: &World, workspace: &str) {
     world.coordinator.restore(&Arc::new(state));
 }
 
+/// Sets the level without the migrations of a raise.
+fn set_level(world: &World, level: Level) {
+    let mut state = State::clone(&world.coordinator.state());
+    state.level = level;
+    world.coordinator.restore(&Arc::new(state));
+}
+
 /// Loads the state from its snapshot.
 fn restart(world: &World) {
     let snapshot = cluster::state::encode(&world.coordinator.state()).unwrap();
@@ -70,16 +77,17 @@ async fn an_upgrade_closes_a_server_whose_state_shows_a_former_key() {
         ("films", true, 401),
     ] {
         let world = World::new();
-        let mut state = State::default();
-        state.level = Level(22);
-        world.coordinator.restore(&Arc::new(state));
+        set_level(&world, Level(22));
         let key = world.key(Some(workspace));
         if is_erased {
             erase(&world, workspace);
         } else {
+            // Version 0.1.5 accepted renders at that level.
+            set_level(&world, Level::SERVING);
             let body = composition();
             let render = world.ask_with("POST", "/v1/renders", Some(&key), &body);
             assert_eq!(render.await.status, 202);
+            set_level(&world, Level(22));
             revoke_all(&world);
         }
         assert_eq!(world.get("/v1/renders").await.status, 200);

@@ -1,11 +1,10 @@
 //! Links to a render's output as the sources of later work: their expiry, retries and purges.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use actors::ports::Coordinator as _;
 use cluster::command::{Command, Retention};
-use cluster::model::{JobId, Level};
+use cluster::model::JobId;
 use framelane::plan::RequestObject;
 use framelane::store::{ObjectStore as _, keys};
 use serde_json::{Value, json};
@@ -176,20 +175,12 @@ async fn a_purge_waits_for_the_work_that_reads_its_output() {
 }
 
 #[tokio::test]
-async fn an_erasure_does_not_wait_and_neither_does_a_purge_at_an_earlier_level() {
-    for (level, query) in [(Level::READERS, "?erase_row=true"), (Level::SERVING, "")] {
-        let world = World::new();
-        let mut state = cluster::State::default();
-        state.level = level;
-        world.coordinator.restore(&Arc::new(state));
-        let (_, first, url) = step_one(&world).await;
-        assert_has(
-            &world.post("/v1/renders", &playing(&url)).await,
-            202,
-            "queued",
-        );
-        let purge = format!("/v1/renders/{first}/purge{query}");
-        assert_has(&post(&world, &purge).await, 200, "completed");
-        assert!(world.coordinator.state().is_purged(first));
-    }
+async fn an_erasure_does_not_wait() {
+    let world = World::new();
+    let (_, first, url) = step_one(&world).await;
+    let reader = world.post("/v1/renders", &playing(&url)).await;
+    assert_has(&reader, 202, "queued");
+    let purge = format!("/v1/renders/{first}/purge?erase_row=true");
+    assert_has(&post(&world, &purge).await, 200, "completed");
+    assert!(world.coordinator.state().is_purged(first));
 }

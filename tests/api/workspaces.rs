@@ -299,7 +299,7 @@ async fn below_the_level_only_reads_and_plain_keys_work() {
     assert_has(
         &world.get("/readyz").await,
         503,
-        "at level 14, and needs level 22",
+        "at level 14, and needs level 25",
     );
     *world.observer.voters.lock().unwrap() = vec![framelane::edge::MemberBody {
         id: 3,

@@ -285,7 +285,7 @@ pub(crate) async fn retry_job(
     params.only(&[])?;
     edge.catch_up().await?;
     let job = found(&edge, id)?;
-    let job = if edge.has_failed_delivery(&job) {
+    let job = if job.delivery_error().is_some() {
         redeliver(&edge, &job).await?
     } else if job.is_render() && matches!(job.status, JobStatus::Failed | JobStatus::Cancelled) {
         submit_again(&edge, &job).await?

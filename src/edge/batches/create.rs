@@ -286,7 +286,7 @@ pub(crate) async fn create(
     };
     drop(memory);
     let keys = keys_of(&new.input, new.details.as_ref());
-    let command = edge.creation_of(NewReader::Batch(new), totals.renders);
+    let command = NewReader::Batch(new).reading(totals.renders);
     let outcome = edge.propose_with(command, &keys).await?;
     respond(&edge, Some(id), outcome).await
 }

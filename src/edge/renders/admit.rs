@@ -290,7 +290,7 @@ pub(crate) async fn admit(
         (None, Some(task_type)) => NewReader::Task(render, task_type),
         (None, None) => NewReader::Render(render),
     };
-    let command = edge.creation_of(new, renders);
+    let command = new.reading(renders);
     match edge.propose_with(command, &[key]).await? {
         Outcome::Submitted(_) => {
             metrics::submission(Submitted::Accepted);

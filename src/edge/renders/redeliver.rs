@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cluster::command::{Command, Outcome, Rejection};
-use cluster::model::{JobId, Level};
+use cluster::model::JobId;
 use cluster::state::Job;
 
 use super::submit_again;
@@ -11,18 +11,13 @@ use crate::context::Edge;
 use crate::error::{ApiError, Code};
 
 impl Edge {
-    /// Whether a retry has a failed delivery of `job` to repeat.
-    pub(crate) fn has_failed_delivery(&self, job: &Job) -> bool {
-        job.delivery_error().is_some() && self.state().level >= Level::REDELIVERY
-    }
-
     /// Whether a retry can reuse the render's output. It cannot if the output is gone, or if its delivery has failed and
     /// the operator has since withdrawn that bucket or changed its prefix.
     pub(crate) async fn can_reuse(self, id: JobId) -> Result<bool, ApiError> {
         let Some(job) = self.clone().render_with_output(id).await? else {
             return Ok(false);
         };
-        if !self.has_failed_delivery(&job) {
+        if job.delivery_error().is_none() {
             return Ok(true);
         }
         let request = self.accepted_request(&job).await?;
