@@ -1,5 +1,6 @@
 //! The pure model of a render: no I/O, no pixels. Each module may use those above it.
 //!
+//! - [`steps`]: counts work, and stops it.
 //! - [`output`]: output containers and codecs.
 //! - [`composition`]: the client's JSON: parsing, validation, identity.
 //! - [`template`]: variables, project ops and batch rows, which all become compositions.
@@ -20,5 +21,6 @@ pub mod plan;
 pub mod preview;
 pub mod scene;
 pub mod speech;
+pub mod steps;
 pub mod template;
 pub mod timeline;

@@ -3,6 +3,8 @@
 
 use serde_json::{Map, Value};
 
+use crate::steps;
+
 /// A valid composition takes less than this for each byte of its JSON.
 const MEMORY_PER_BYTE: usize = 40;
 /// A lower limit on bytes does not lower the budget.
@@ -31,7 +33,7 @@ impl Budget {
         spent: 0,
     };
 
-    /// For the items that the tables of one render become.
+    /// For the items that the tables of one render become, and the URLs that `files` gives its cells.
     pub(super) const TABLES: Self = Self {
         limit: 32 << 20,
         spent: 0,
@@ -56,7 +58,11 @@ impl Budget {
     /// Charges `bytes`, and returns whether they fit.
     pub(super) fn spend(&mut self, bytes: usize) -> bool {
         self.spent = self.spent.saturating_add(bytes);
-        !self.is_exhausted()
+        let fits = !self.is_exhausted();
+        if fits {
+            steps::charge_copy(bytes);
+        }
+        fits
     }
 
     /// An empty array with this capacity, if it fits.

@@ -332,7 +332,9 @@ impl TableReader<'_> {
                 .as_mut()
                 .map(|presenter| presenter.cells(number, &targets, &cells));
             let mut presented = presented.unwrap_or_default();
-            local_files.attach(options, &targets, &cells, &mut presented);
+            // `merge` charges what a group keeps of them.
+            let attached = local_files.attach(options, &targets, &cells, &mut presented, *budget);
+            found.extend(attached.err());
             let pairs = targets.iter().enumerate().map(|(position, column)| {
                 let own = presented.get(position).and_then(Option::as_ref);
                 (

@@ -117,11 +117,9 @@ impl Selector<'_, '_> {
         } else if self.formulas.is_empty() {
             return Ok(Verdict::Selected(Vec::new()));
         } else {
-            if let Some(presenter) = &mut self.presenter {
-                self.formulas.presented = presenter.operands(number, cells);
-            }
             return self.formulas.run(
                 InputRow::Csv(cells),
+                |column| self.presenter.as_mut()?.operands(column, number, cells),
                 || format!("file row {number}"),
                 self.fuel,
             );

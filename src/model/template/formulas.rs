@@ -101,8 +101,6 @@ pub(super) struct Formulas {
     delimiter: u8,
     /// As [`Marks::stored`].
     pub(super) stored: Arc<BTreeSet<String>>,
-    /// For the next row of a workbook: the computed columns that take its texts or links, each with those cells.
-    pub(super) presented: BTreeMap<usize, csv::StringRecord>,
     calendar: Arc<Calendar>,
     notation: Arc<Notation>,
     /// For the results of all rows.
@@ -131,7 +129,6 @@ impl Formulas {
             bytes: 0,
             delimiter,
             stored: Arc::default(),
-            presented: BTreeMap::new(),
             calendar: Arc::new(reader.calendar()),
             notation: Arc::new(Notation {
                 columns: BTreeMap::new(),
@@ -330,10 +327,12 @@ impl Formulas {
         }
     }
 
-    /// An error is a limit of the whole table.
+    /// An error is a limit of the whole table. For a computed column that takes a workbook's texts or links, `operands`
+    /// returns the row with those cells.
     pub(super) fn run(
         &mut self,
         row: InputRow<'_>,
+        mut operands: impl FnMut(usize) -> Option<csv::StringRecord>,
         row_name: impl Fn() -> String,
         fuel: &mut Fuel,
     ) -> Result<Verdict, Vec<Violation>> {
@@ -350,10 +349,9 @@ impl Formulas {
         let mut results = Vec::new();
         for (index, formula) in condition.chain(order).chain(columns) {
             let mut lints = Vec::new();
-            let presented = index.and_then(|index| self.presented.get(&index));
-            let own = presented.map(|cells| {
+            let own = index.and_then(&mut operands).map(|cells| {
                 let notation = Arc::clone(&self.notation);
-                Arc::new(RowValues::new(InputRow::Csv(cells), &self.scope, notation))
+                Arc::new(RowValues::new(InputRow::Csv(&cells), &self.scope, notation))
             });
             let context = own.clone().map_or_else(
                 || context.clone(),

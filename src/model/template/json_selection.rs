@@ -156,22 +156,22 @@ impl TableReader<'_> {
         let mut rows = Packed::<Value>::default();
         let mut sort_keys = Vec::new();
         for (index, mut row) in input.iter().enumerate() {
-            let mut added =
-                match formulas.run(InputRow::Json(&row, &keys), || input_row(index), fuel)? {
-                    Verdict::Excluded => {
-                        findings.excluded += 1;
-                        continue;
-                    }
-                    Verdict::Selected(results) => results,
-                    Verdict::Invalid(fault) => {
-                        findings.faults.insert(rows.count(), fault);
-                        // Its keys keep their values for the manifest.
-                        let names = keys.len()..mapped.headers.len();
-                        names
-                            .map(|name| (name, row[&mapped.headers[name]].clone()))
-                            .collect()
-                    }
-                };
+            let cells = InputRow::Json(&row, &keys);
+            let mut added = match formulas.run(cells, |_| None, || input_row(index), fuel)? {
+                Verdict::Excluded => {
+                    findings.excluded += 1;
+                    continue;
+                }
+                Verdict::Selected(results) => results,
+                Verdict::Invalid(fault) => {
+                    findings.faults.insert(rows.count(), fault);
+                    // Its keys keep their values for the manifest.
+                    let names = keys.len()..mapped.headers.len();
+                    names
+                        .map(|name| (name, row[&mapped.headers[name]].clone()))
+                        .collect()
+                }
+            };
             for (name, source) in &mapped.sources {
                 added.extend(row.get(&keys[*source]).map(|value| (*name, value.clone())));
             }

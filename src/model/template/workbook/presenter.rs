@@ -8,6 +8,7 @@ use icu_locale_core::Locale;
 use super::annotations::{Annotations, Tag};
 use super::localiser::{DECIMAL, Localiser};
 use super::uses::Uses;
+use crate::steps;
 use crate::template::cells::{Column, values_of};
 use crate::template::expression::RowScope;
 use crate::template::format::DEFAULT_LOCALE;
@@ -130,23 +131,23 @@ impl<'a> Presenter<'a> {
         })
     }
 
-    /// For each computed column that takes texts or links, the record to compute it from.
+    /// The record to compute the column `index` from, if that takes texts or links.
     pub(in crate::template) fn operands(
         &mut self,
+        index: usize,
         row: usize,
         cells: &StringRecord,
-    ) -> BTreeMap<usize, StringRecord> {
+    ) -> Option<StringRecord> {
+        let computed = self.computed.iter().find(|one| one.index == index)?;
         let localiser = localiser(&mut self.localiser, &self.locale);
-        let record = |computed: &Computed| {
-            let mut record = StringRecord::new();
-            for (column, value) in cells.iter().enumerate() {
-                let form = computed.columns.contains(&column).then_some(computed.form);
-                let cell = present(self.annotations, localiser, form, (row, column), value);
-                record.push_field(cell.as_deref().unwrap_or(value));
-            }
-            (computed.index, record)
-        };
-        self.computed.iter().map(record).collect()
+        steps::charge_copy(cells.as_slice().len() + cells.len() * size_of::<usize>());
+        let mut record = StringRecord::new();
+        for (column, value) in cells.iter().enumerate() {
+            let form = computed.columns.contains(&column).then_some(computed.form);
+            let cell = present(self.annotations, localiser, form, (row, column), value);
+            record.push_field(cell.as_deref().unwrap_or(value));
+        }
+        Some(record)
     }
 
     /// What replaces the cell of each of the `targets` in a record.
