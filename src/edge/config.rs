@@ -113,6 +113,8 @@ pub struct EdgeLimits {
     pub requests_per_minute: u32,
     /// Requests that may come at once; 0: a minute's.
     pub burst: u32,
+    /// Steps that the validation of one request may take: [`MAX_STEPS`](crate::MAX_STEPS), except in tests.
+    pub steps: u64,
     /// What one composition may ask for.
     pub composition: composition::Limits,
 }

@@ -116,7 +116,7 @@ pub struct Shared {
     pub(super) body_memory: Arc<BodyMemory>,
     /// Memory for rows and parsed documents.
     pub(super) memory: Memory,
-    /// Parses, expands and validates requests.
+    /// Parses, expands and validates requests, within the limit of steps.
     pub(super) pool: Pool,
     /// Expands the rows that the leader submits, so that they wait for no request.
     pub(super) feed: Pool,
@@ -133,7 +133,7 @@ pub struct Shared {
     /// What may hold connections.
     pub(super) places: ConnectionPlaces,
     /// Measures text for layout warnings.
-    text: TextEngine,
+    pub(super) text: TextEngine,
     ids: Mutex<ulid::Generator>,
 }
 
@@ -155,6 +155,7 @@ impl Edge {
         let sender = Sender::new(parts.guard.clone(), parts.sealer.clone())?;
         let limiter = Limiter::of(&parts);
         let longest = parts.config.limits.body_bytes;
+        let max_steps = parts.config.limits.steps;
         let places = ConnectionPlaces::of(parts.config.connections);
         let write_probe = WriteProbe::new(parts.config.data_dir.clone());
         let edge = Self(Arc::new(Shared {
@@ -177,7 +178,7 @@ impl Edge {
             jobs: admin::empty_memory(),
             body_memory: Arc::new(BodyMemory::new(longest)),
             memory: Memory::new(),
-            pool: Pool::new(),
+            pool: Pool::with_limit(max_steps),
             feed: Pool::new(),
             reads: Pool::new(),
             scans: Pool::new(),

@@ -34,6 +34,8 @@ pub(super) struct Memory {
     pub(super) sheets: Shares,
     /// The rows of batches that are being validated or copied.
     pub(super) new_rows: Shares,
+    /// Those rows again if the request has `files`, whose URLs can make them far larger than its body.
+    pub(super) attached_rows: Shares,
     /// Project versions, and the requests that use them.
     pub(super) projects: Shares,
     /// The stored rows that requests read.
@@ -54,6 +56,7 @@ impl Memory {
             workbooks: Shares::new(1, WORKBOOKS),
             sheets: kind(),
             new_rows: kind(),
+            attached_rows: kind(),
             projects: kind(),
             stored_rows: kind(),
             feed: kind(),

@@ -1,5 +1,7 @@
 //! Threads for the work whose cost a client determines. None of it runs on an async thread, however small the request: a
 //! template of 4 kB can expand to seconds of validation. A workspace has one job at a time in each pool.
+//!
+//! A job that validates or lays out stops when its caller has left, and at its pool's limit of [`steps`].
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -9,6 +11,7 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use tokio::sync::oneshot;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{Instrument as _, Span};
 
@@ -16,6 +19,7 @@ use super::access;
 use super::context::Edge;
 use super::error::ApiError;
 use super::shares::Shares;
+use super::{step_limit, steps};
 
 /// More than a small machine has cores, so that the kernel interleaves a short job with the long ones of other workspaces.
 const MIN_THREADS: usize = 4;
@@ -24,27 +28,56 @@ const MIN_THREADS: usize = 4;
 #[derive(Debug)]
 pub(super) struct Pool {
     threads: Shares,
+    /// For each job.
+    max_steps: u64,
 }
 
 impl Pool {
+    /// A pool without a limit of steps.
     pub(super) fn new() -> Self {
+        Self::with_limit(u64::MAX)
+    }
+
+    pub(super) fn with_limit(max_steps: u64) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         Self {
             threads: Shares::new(1, MIN_THREADS.max(cores / 2)),
+            max_steps,
         }
     }
 
-    /// Runs `work` after the earlier jobs of `workspace`, unless the caller has left by then.
+    /// Runs `work` after the earlier jobs of `workspace`, until the caller leaves.
     ///
     /// # Errors
-    /// 500 when it panicked.
+    /// 422 when it exceeded the limit of steps, and 500 when it panicked.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         workspace: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let result = self.submit(workspace, None, work).await;
-        result.map_err(|error| ApiError::unexpected("process a request", error))
+        let left = CancellationToken::new();
+        let _caller = left.clone().drop_guard();
+        let max_steps = self.max_steps;
+        let job = move || {
+            let work = || step_limit::within(max_steps, work);
+            steps::abandonable(move || left.is_cancelled(), work)
+        };
+        let result = self.submit(workspace, None, job).await;
+        let result = result.map_err(|error| ApiError::unexpected("process a request", error))?;
+        let result = result.expect("a job is abandoned only once this future is dropped");
+        result.map_err(|exceeded| ApiError::validation(vec![exceeded]))
+    }
+
+    /// The same without a limit, for a request that was already accepted.
+    ///
+    /// # Errors
+    /// 500 when it panicked.
+    pub(super) async fn run_accepted<T: Send + 'static>(
+        &self,
+        workspace: &str,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        self.run(workspace, move || steps::unlimited(work)).await
     }
 
     /// Awaits `future`, each poll of which is a job. It holds no thread while it waits.

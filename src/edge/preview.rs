@@ -418,7 +418,8 @@ pub(super) fn judge(
         Missing::Example
     };
     let mut shown = None;
-    let judged = template.and_then(|template| {
+    let judged = edge.within_steps(|| {
+        let template = template?;
         let expanded = edge.expand(&template, values, missing)?;
         shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {

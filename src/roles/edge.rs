@@ -205,6 +205,7 @@ pub(crate) fn config(
             concurrent_per_workspace: limits.concurrent_per_workspace,
             requests_per_minute: limits.requests_per_minute,
             burst: limits.burst,
+            steps: edge::MAX_STEPS,
             composition: composition_limits(settings),
         },
         redis: redis(settings)?,

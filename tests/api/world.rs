@@ -139,6 +139,7 @@ impl World {
                 concurrent_per_workspace: 0,
                 requests_per_minute: 0,
                 burst: 0,
+                steps: framelane::edge::MAX_STEPS,
                 composition: Limits::default(),
             },
             redis: None,

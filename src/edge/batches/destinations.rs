@@ -47,7 +47,9 @@ impl Edge {
                 }
                 Ok::<_, ApiError>(())
             };
-            self.pool.run(&batch.new.workspace, check).await??;
+            self.pool
+                .run_accepted(&batch.new.workspace, check)
+                .await??;
         }
         Ok(())
     }

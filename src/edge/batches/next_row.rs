@@ -49,7 +49,7 @@ impl NextRows {
 }
 
 impl Edge {
-    /// Expands and validates the next row.
+    /// Expands and validates the next row. That stops when the batch finishes.
     pub(super) async fn expand_next_row(
         &self,
         batch: &RenderBatch,
@@ -77,12 +77,17 @@ impl Edge {
                 expanded = expanded.with_file_name(&stem);
             }
             let base = input.index.base.clone();
-            let mut checked = shared.check_expanded(&new.workspace, &expanded, base, None)?;
+            let mut checked = shared.check_accepted(&new.workspace, &expanded, base)?;
             checked.priority = input.index.priority;
             checked.webhook_url = checked.webhook_url.or_else(|| new.webhook_url.clone());
             Ok::<_, ApiError>(checked)
         };
-        let checked = reader.pool(self).run(&batch.new.workspace, check).await??;
+        let checked = tokio::select! {
+            checked = reader.pool(self).run_accepted(&batch.new.workspace, check) => checked??,
+            () = self.until_finished(batch.new.id) => {
+                return Err(ApiError::new(Code::InvalidState, "The batch has finished."));
+            }
+        };
         let row = NextRow {
             index,
             cost: checked.cost(),
@@ -90,6 +95,16 @@ impl Edge {
         };
         self.inputs.next_rows.lock().insert(batch.new.id, row);
         Ok(checked)
+    }
+
+    async fn until_finished(&self, id: BatchId) {
+        let mut applied = self.parts.coordinator.applied();
+        applied.mark_unchanged();
+        while self.state().library.open_batches.contains_key(&id) {
+            if applied.changed().await.is_err() {
+                std::future::pending::<()>().await;
+            }
+        }
     }
 
     /// The error that submitting the next row would get now.

@@ -17,6 +17,7 @@ use crate::context::Edge;
 use crate::error::ApiError;
 use crate::own_files::FileLink;
 use crate::plan::assets_used;
+use crate::step_limit;
 use crate::template::{Expanded, FileName, Missing, Row, Triage};
 
 /// A turn on the pool ends with the row that exceeds this. Rows that expand to little can still take much work.
@@ -110,7 +111,13 @@ impl Totals {
         let started = Instant::now();
         let index = self.rows;
         let row = draft.rows.get(index);
-        if let Err(found) = self.add(edge, workspace, draft, &row) {
+        let add = || self.add(edge, workspace, draft, &row);
+        let added = match step_limit::within(edge.config().limits.steps, add) {
+            Ok(added) => added,
+            // Each further row would probably take as long.
+            Err(exceeded) => return self.triage.abort(vec![row.blame(index, exceeded)]),
+        };
+        if let Err(found) = added {
             self.invalid_time += started.elapsed();
             self.triage.reject(
                 (index, &row),

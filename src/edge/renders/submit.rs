@@ -125,7 +125,7 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
         let json = Json::parse(request.composition.to_string().as_bytes())
             .map_err(|error| ApiError::unexpected("parse a stored request", (id, error)))?;
         let expanded = Expanded::verbatim(json, empty);
-        let mut checked = shared.check_expanded(&owner, &expanded, request.public_url, None)?;
+        let mut checked = shared.check_accepted(&owner, &expanded, request.public_url)?;
         checked.original = Some(Original {
             submitted_at,
             valid_links: request.own_files.into_keys().collect(),
@@ -136,7 +136,7 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
             Ok(checked)
         }
     };
-    let request = edge.pool.run(&job.workspace, check).await??;
+    let request = edge.pool.run_accepted(&job.workspace, check).await??;
     match admit(edge, &job.workspace, request, None, None)
         .await
         .inspect_err(count_refusal)?

@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 use serde::{Deserialize, Serialize};
 
 use super::{Composition, Element, Group};
+use crate::steps;
 
 /// What a composition says of each ID, built at the first lookup. It is no part of the composition's value: all are equal,
 /// none is stored, and a clone, which may be edited, is empty.
@@ -70,6 +71,7 @@ fn mentions_of_ids(composition: &Composition) -> HashMap<String, Mentions> {
 
 impl Composition {
     fn mentions(&self, id: &str) -> Mentions {
+        steps::charge(steps::ARITHMETIC);
         let ids = self.lookup.ids.get_or_init(|| mentions_of_ids(self));
         ids.get(id).copied().unwrap_or_default()
     }

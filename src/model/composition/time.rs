@@ -7,6 +7,8 @@ use std::ops::Add;
 use num_rational::Ratio;
 use serde::{Deserialize, Serialize};
 
+use crate::steps;
+
 pub use framelane_types::{FrameIndex, FrameRange, FrameRate};
 
 /// Seconds as an exact fraction; never a binary float.
@@ -43,6 +45,7 @@ impl MediaTime {
     /// `numerator / denominator` seconds; `denominator` must be positive.
     pub fn new(numerator: i128, denominator: i128) -> Self {
         debug_assert!(denominator > 0, "time needs a positive denominator");
+        steps::charge(steps::ARITHMETIC);
         let denominator = denominator.max(1);
         // `Ratio` is several times slower in 128 bits.
         let (Ok(top), Ok(bottom)) = (i64::try_from(numerator), i64::try_from(denominator)) else {
@@ -287,6 +290,7 @@ impl std::ops::Sub for MediaTime {
 impl Ord for MediaTime {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
+        steps::charge(steps::ACCESS);
         match (self.small(), other.small()) {
             (Some((a, b)), Some((c, d))) => (a * d).cmp(&(c * b)),
             _ => self.0.cmp(&other.0),

@@ -1,6 +1,6 @@
 //! The composition's `aspect_ratio`, and the name `canvas` that describes its size.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, OnceLock};
 
 use serde_json::{Value, json};
 
@@ -21,14 +21,14 @@ const SIDES: std::ops::RangeInclusive<f64> = 16.0..=8192.0;
 const TALL: f64 = 1.5;
 
 /// In the order of [`record`].
-static FIELDS: LazyLock<Variables> = LazyLock::new(|| {
+fn declared_fields() -> Variables {
     let number = json!({"type": "number"});
     let flag = json!({"type": "boolean"});
     let declared = json!({
         "width": number, "height": number, "portrait": flag, "square": flag, "landscape": flag, "tall": flag,
     });
     Variables::read(&declared, CANVAS, 0, &mut Vec::new())
-});
+}
 
 /// Replaces the `aspect_ratio` of a composition with the sides that it lacks.
 pub(super) fn apply_ratio(composition: &mut Value) -> Result<(), Violation> {
@@ -102,6 +102,7 @@ fn pixels(side: f64) -> Value {
 
 /// The fields of `canvas`, for a composition whose ratio has been applied.
 pub(super) fn record(composition: &Value) -> Arc<Record> {
+    static FIELDS: OnceLock<Variables> = OnceLock::new();
     let [width, height] = match ["width", "height"].map(|field| side(&composition[field])) {
         [Some(width), Some(height)] => [width, height],
         _ => DEFAULT_SIZE,
@@ -119,7 +120,7 @@ pub(super) fn record(composition: &Value) -> Arc<Record> {
         value: Datum::from_scalar(value),
     };
     Arc::new(Record {
-        variables: FIELDS.clone(),
+        variables: FIELDS.get_or_init(declared_fields).clone(),
         given: values.iter().enumerate().map(entry).collect(),
         fallback: Fallback::Nothing,
     })

@@ -51,10 +51,14 @@ use super::{Part, RenderError};
 use framelane_media::Frame;
 use framelane_model::composition::TextStyle;
 use framelane_model::scene::{BaselineGrid, Mark, Rect, TextSplit};
+use framelane_model::steps;
 use framelane_model::timeline::{TextBlock, TextMeasure};
 
 /// Pixels per em beyond which nothing is drawn: an outline's mask would fill the memory.
 const MAX_SIZE: f64 = 16_384.0;
+/// The [`steps`] of a layout, and of each byte of its text.
+const LAYOUT_STEPS: u64 = 5000;
+const STEPS_PER_BYTE: u64 = 200;
 
 /// Lays out and draws text with the bundled fonts.
 pub struct TextEngine {
@@ -295,6 +299,12 @@ impl TextEngine {
         }))
     }
 
+    /// Charges the layout of `style` before it takes the lock.
+    fn state_to_measure(&self, style: &TextStyle) -> MutexGuard<'_, State> {
+        steps::charge(LAYOUT_STEPS + STEPS_PER_BYTE * style.caption().text.len() as u64);
+        self.state()
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         // A panic elsewhere leaves caches, not half-made fonts.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
@@ -315,7 +325,7 @@ impl fmt::Debug for TextEngine {
 
 impl TextMeasure for TextEngine {
     fn measure(&self, style: &TextStyle, width: f64) -> TextBlock {
-        let State { fonts, plans, .. } = &mut *self.state();
+        let State { fonts, plans, .. } = &mut *self.state_to_measure(style);
         // The family that is used is called by what is in its file, if the composition brings it along.
         let mut meant = TextStyle {
             font_family: fonts.canonical_name(&style.font_family, style.font_url.as_deref()),
@@ -338,18 +348,18 @@ impl TextMeasure for TextEngine {
     }
 
     fn baseline(&self, style: &TextStyle, width: f64) -> f64 {
-        let State { fonts, plans, .. } = &mut *self.state();
+        let State { fonts, plans, .. } = &mut *self.state_to_measure(style);
         layout::lay_out(fonts, plans, style, width).baseline
     }
 
     fn painted(&self, style: &TextStyle, width: f64) -> Option<[f64; 4]> {
-        let State { fonts, plans, .. } = &mut *self.state();
+        let State { fonts, plans, .. } = &mut *self.state_to_measure(style);
         let block = layout::lay_out(fonts, plans, style, width);
         overshoot::painted(fonts, style, &block)
     }
 
     fn characters_by_line(&self, style: &TextStyle, width: f64) -> Vec<Vec<usize>> {
-        let State { fonts, plans, .. } = &mut *self.state();
+        let State { fonts, plans, .. } = &mut *self.state_to_measure(style);
         let block = layout::lay_out(fonts, plans, style, width);
         let lines = block.units.chunk_by(|a, b| a.line == b.line);
         lines

@@ -1,7 +1,7 @@
 //! Defaults that depend on other fields or elements.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use serde_json::{Value, json};
 
@@ -20,10 +20,14 @@ use crate::composition::{
 };
 
 /// A scene with every field at its default.
-static DEFAULT_SCENE: LazyLock<Option<SceneElement>> = LazyLock::new(|| {
-    read::<SceneElement>(&json!({}), "", &mut Report::new(&Limits::default()))
-        .and_then(SceneElement::build)
-});
+fn default_scene() -> Option<&'static SceneElement> {
+    static SCENE: OnceLock<Option<SceneElement>> = OnceLock::new();
+    let scene = SCENE.get_or_init(|| {
+        read::<SceneElement>(&json!({}), "", &mut Report::new(&Limits::default()))
+            .and_then(SceneElement::build)
+    });
+    scene.as_ref()
+}
 
 pub(super) fn apply(composition: &mut Composition, request: &Value) {
     companions::imply(composition, request);
@@ -75,10 +79,8 @@ pub(super) fn apply(composition: &mut Composition, request: &Value) {
                         previous.insert(scene.common.parent, index);
                     }
                 }
-                scene.is_plain = !is_grouped
-                    && DEFAULT_SCENE
-                        .as_ref()
-                        .is_some_and(|plain| is_plain(scene, plain));
+                scene.is_plain =
+                    !is_grouped && default_scene().is_some_and(|plain| is_plain(scene, plain));
             }
             ElementKind::Text(text) => {
                 let style = &mut text.style;

@@ -26,6 +26,7 @@ use crate::composition::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::composition::fields::spelled::{NAME, TRACK};
 use crate::composition::time::{FrameRate, MediaTime};
 use crate::composition::{Size, TrackChoice};
+use crate::steps;
 
 object! {
     /// A video clip, with its audio.
@@ -426,6 +427,7 @@ impl Element {
 
     /// When it is there, and what it is called.
     pub fn common(&self) -> &Common {
+        steps::charge(steps::ACCESS);
         match &self.kind {
             ElementKind::Video(video) => &video.common,
             ElementKind::Image(image) => &image.common,
@@ -444,6 +446,7 @@ impl Element {
 
     /// Where it lies, if it can be seen.
     pub fn visual(&self) -> Option<&Visual> {
+        steps::charge(steps::ACCESS);
         match &self.kind {
             ElementKind::Video(video) => Some(&video.visual),
             ElementKind::Image(image) => Some(&image.visual),
@@ -457,6 +460,7 @@ impl Element {
 
     /// What becomes of its picture before it is placed, if it has one.
     pub fn look(&self) -> Option<&PictureLook> {
+        steps::charge(steps::ACCESS);
         match &self.kind {
             ElementKind::Video(video) => Some(&video.look),
             ElementKind::Image(image) => Some(&image.look),
@@ -467,6 +471,7 @@ impl Element {
 
     /// The part of its media that is used, if that has a course in time.
     pub fn clip(&self) -> Option<&Clip> {
+        steps::charge(steps::ACCESS);
         match &self.kind {
             ElementKind::Video(video) => Some(&video.clip),
             ElementKind::Audio(audio) => Some(&audio.clip),

@@ -8,6 +8,7 @@ use super::scene::{SceneElement, SceneElementGiven};
 use super::shape::{Shape, ShapeGiven};
 use super::waveform::{Waveform, WaveformGiven};
 use crate::composition::fields::object::Part;
+use crate::steps;
 
 /// An element while it is checked.
 #[derive(Debug, Clone, PartialEq)]
@@ -39,6 +40,7 @@ impl ElementGiven {
     }
 
     pub(crate) fn common(&self) -> &CommonGiven {
+        steps::charge(steps::ACCESS);
         match self {
             Self::Video(video) => &video.common,
             Self::Image(image) => &image.common,
@@ -51,6 +53,7 @@ impl ElementGiven {
     }
 
     pub(crate) fn visual(&self) -> Option<&super::visual::VisualGiven> {
+        steps::charge(steps::ACCESS);
         match self {
             Self::Video(video) => Some(&video.visual),
             Self::Image(image) => Some(&image.visual),
@@ -79,6 +82,7 @@ impl ElementGiven {
     }
 
     pub(crate) fn clip(&self) -> Option<&ClipGiven> {
+        steps::charge(steps::ACCESS);
         match self {
             Self::Video(video) => Some(&video.clip),
             Self::Audio(audio) => Some(&audio.clip),

@@ -9,6 +9,7 @@ use crate::composition::Rgba;
 use crate::composition::fields::numbers::Percent;
 use crate::composition::fields::object::{Change, object};
 use crate::composition::fields::spelled::COLOR;
+use crate::steps;
 
 object! {
     /// Elements that are timed, transformed and joined by transitions as one.
@@ -61,6 +62,7 @@ impl Element {
     }
 
     pub(crate) fn scene(&self) -> Option<&SceneElement> {
+        steps::charge(steps::ACCESS);
         match &self.kind {
             ElementKind::Scene(scene) => Some(scene),
             _ => None,

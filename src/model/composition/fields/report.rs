@@ -1,6 +1,7 @@
 //! What validation has found so far.
 
 use crate::composition::{Limits, Violation, ViolationCode, Warning, WarningCode};
+use crate::steps;
 
 /// Violations beyond this many are not looked for: no client reads them, and a body of a few
 /// megabytes could otherwise cost a second of work and an answer of hundreds of megabytes.
@@ -86,6 +87,7 @@ impl<'a> Report<'a> {
 /// The path of a member of the object at `path`.
 pub(crate) fn member(path: &str, name: &str) -> String {
     const LONGEST: usize = 64;
+    steps::charge(steps::ALLOCATION);
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     if name.is_empty() || name.len() > LONGEST || !name.chars().all(plain) {
         let shown: String = name.chars().take(LONGEST).collect();
@@ -100,6 +102,7 @@ pub(crate) fn member(path: &str, name: &str) -> String {
 
 /// The path of an item of the list at `path`.
 pub(crate) fn item(path: &str, index: usize) -> String {
+    steps::charge(steps::ALLOCATION);
     format!("{path}[{index}]")
 }
 

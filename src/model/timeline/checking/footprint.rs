@@ -8,6 +8,7 @@ use shaders::raster::Pass;
 use crate::composition::time::MediaTime;
 use crate::composition::{Aspect, Element, ElementKind, Letterbox};
 use crate::scene::{Homography, Layer};
+use crate::steps;
 use crate::timeline::Timeline;
 use crate::timeline::evaluating::drawn::{
     Edges, both, clipped, content_edges, grown, intersection,
@@ -54,6 +55,7 @@ pub(crate) struct Footprint<'a> {
 }
 
 pub(crate) fn shared(one: &Frames, other: &Frames) -> Option<Frames> {
+    steps::charge(steps::ACCESS);
     Some(one.start.max(other.start)..one.end.min(other.end)).filter(|frames| !frames.is_empty())
 }
 
@@ -84,12 +86,14 @@ pub(crate) fn area([left, top, right, bottom]: Edges) -> f64 {
 
 /// Whether `outer` contains `inner`, within a pixel.
 pub(crate) fn encloses(outer: Edges, inner: Edges) -> bool {
+    steps::charge(steps::ACCESS);
     let outer = grown(outer, (1.0, 1.0));
     (0..2).all(|axis| outer[axis] <= inner[axis] && inner[axis + 2] <= outer[axis + 2])
 }
 
 /// Whether two rectangles overlap by more than a rounding error.
 pub(crate) fn meet(one: Edges, other: Edges) -> bool {
+    steps::charge(steps::ACCESS);
     intersection(one, grown(other, (-0.25, -0.25))).is_some()
 }
 
