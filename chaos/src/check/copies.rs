@@ -20,8 +20,7 @@ pub(crate) fn comparable_from(since: u64) -> u64 {
 pub(super) fn equal(_: &History, aftermath: &Aftermath) -> Result<()> {
     let mut first = BTreeMap::<u64, &StateDigest>::new();
     let mut compared = BTreeSet::<&str>::new();
-    // At index 0 the state is empty, and the previous release encodes it in another snapshot format.
-    for one in aftermath.digests.iter().filter(|one| one.index > 0) {
+    for one in &aftermath.digests {
         let known = *first.entry(one.index).or_insert(one);
         ensure!(
             known.digest == one.digest,

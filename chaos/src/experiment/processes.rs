@@ -21,6 +21,11 @@ pub(super) const UNTIL_GONE_ON: &str = "until each unfinished render had gone on
 /// Until the leader has sealed the secrets of webhooks anew.
 const UNTIL_RESEALED: &str = "until the former secret was not needed";
 
+/// From the last restart until the leader has raised the level.
+const UNTIL_RAISED: &str = "until the level was raised";
+/// The time in which the manual promises the raise.
+const RAISE_LIMIT: Duration = Duration::from_secs(30);
+
 /// The cluster's secret, and the one that it gets.
 const SECRET: &str = "between us";
 const NEW_SECRET: &str = "between us from now on";
@@ -49,6 +54,7 @@ pub(super) async fn restarted(busy: &mut BusyCluster) -> Result<Effect> {
 /// Replaces every process by one of the build under test: coordinators first, then edges, then render nodes.
 pub(super) async fn upgraded(busy: &mut BusyCluster) -> Result<Effect> {
     let binary = busy.binary.clone();
+    let former_raises = raises(busy);
     let before = busy.load.history().unanswered();
     for number in 0..all(busy).count() {
         // Edges forget the attempts at what has ended when they are restarted.
@@ -56,16 +62,37 @@ pub(super) async fn upgraded(busy: &mut BusyCluster) -> Result<Effect> {
         let node = all(busy).nth(number).context("a process is gone")?;
         node.reconfigure(node.options().clone().binary(&binary));
         restart(node).await?;
-        // The earlier build may log no digests of the state.
+        // The load continues until the upgraded processes have digests to compare.
         let data_dir = node.data_dir();
         busy.note_joined(data_dir).await?;
         // Each has time to be seen at work beside those of the other build.
         tokio::time::sleep(BESIDE).await;
     }
+    let until_raised = wait_for_raise(busy, former_raises).await;
     busy.render_upgraded_references().await?;
     ensure_none_broke_off(busy, before)?;
     ensure_no_attempt_failed(busy).await?;
-    Ok(Effect::Done([].into()))
+    let measured = until_raised.map(|took| (UNTIL_RAISED, took));
+    Ok(Effect::Done(measured.into_iter().collect()))
+}
+
+/// The time until the logs have more than `former_raises`. `None`: they do not, as when both builds have the same level.
+async fn wait_for_raise(busy: &mut BusyCluster, former_raises: usize) -> Option<Duration> {
+    let begun = Instant::now();
+    while raises(busy) == former_raises {
+        if begun.elapsed() > RAISE_LIMIT {
+            return None;
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    Some(begun.elapsed())
+}
+
+/// The raises of the level that all processes have logged.
+fn raises(busy: &mut BusyCluster) -> usize {
+    all(busy)
+        .map(|node| node.log().matches("feature level raised").count())
+        .sum()
 }
 
 /// Gives the cluster another secret as the documentation says, and then gives up the former one.

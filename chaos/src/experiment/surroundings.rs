@@ -82,7 +82,7 @@ impl Surroundings {
         let common = match self {
             Self::FormerBuild => {
                 let former = bench.former();
-                NodeOptions::former(former.context("name an earlier build with --former")?)
+                NodeOptions::new(former.context("name an earlier build with --former")?)
             }
             Self::CacheLookups => bench.node().segment_cache(1),
             Self::SmallQueue => bench.node().with("LIMITS__QUEUED_PER_WORKSPACE", &20),
