@@ -46,6 +46,7 @@ mod retention;
 mod shared_destinations;
 mod shared_rate;
 mod slips;
+mod slow_validation;
 mod source_lengths;
 mod speech_admission;
 mod uploads;

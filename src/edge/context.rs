@@ -197,6 +197,7 @@ impl Edge {
         workspace: &str,
         json: &Json,
     ) -> Result<Validated, Vec<Violation>> {
+        debug_assert!(crate::steps::is_abandonable(), "validation runs on a pool");
         let validated = validate_request(json, &self.limits_of(workspace))?;
         Ok(validated.with_layout_warnings(&self.text))
     }

@@ -49,7 +49,7 @@ pub struct Counted<T> {
 #[inline]
 pub fn charge(steps: u64) {
     let spent = SPENT.get().wrapping_add(steps);
-    SPENT.replace(spent);
+    SPENT.set(spent);
     if spent >= NEXT_CHECK.get() {
         check(spent);
     }
@@ -105,6 +105,11 @@ pub fn abandonable<T>(
     let result = catch_unwind(AssertUnwindSafe(|| unlimited(work)));
     IS_ABANDONED.set(outer);
     unless_stopped::<Abandoned, T>(result)
+}
+
+/// Whether the thread is inside [`abandonable`].
+pub fn is_abandonable() -> bool {
+    IS_ABANDONED.with_borrow(Option::is_some)
 }
 
 /// `None` for the payload `Stop`. The other stop and panics continue to unwind.

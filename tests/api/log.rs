@@ -10,6 +10,8 @@ use actors::ports::{Clock, Coordinator, Leadership, ProposeError, ReadError};
 use cluster::State;
 use cluster::command::{Command, Outcome, Stamped};
 use cluster::model::{Level, LogIndex};
+use framelane_model::composition::time::MediaTime;
+use framelane_model::steps;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::{oneshot, watch};
@@ -34,6 +36,7 @@ pub(crate) struct Log {
     /// The threads that applied state was read on.
     pub(crate) readers: Arc<Mutex<HashSet<ThreadId>>>,
     trap: Arc<Mutex<Option<Trap>>>,
+    slow_pass: Arc<Mutex<Option<oneshot::Sender<SlowPass>>>>,
 }
 
 /// Blocks the next thread but the test's that reads applied state.
@@ -41,6 +44,9 @@ struct Trap {
     test: ThreadId,
     caught: oneshot::Sender<mpsc::Sender<()>>,
 }
+
+/// A pass that runs until it is stopped, or until this is dropped. Awaiting it waits for the stop.
+pub(crate) type SlowPass = oneshot::Receiver<()>;
 
 impl Log {
     pub(crate) fn new(clock: Arc<StillClock>) -> Self {
@@ -55,6 +61,7 @@ impl Log {
             delay: Arc::default(),
             readers: Arc::default(),
             trap: Arc::default(),
+            slow_pass: Arc::default(),
         }
     }
 
@@ -64,6 +71,27 @@ impl Log {
         let test = std::thread::current().id();
         *self.trap.lock().expect("no test panics in here") = Some(Trap { test, caught });
         release.await.expect("the log exists")
+    }
+
+    /// Adds a slow pass to the next job on a pool that reads applied state. The result arrives when that pass starts.
+    pub(crate) fn slow_down_next_job(&self) -> oneshot::Receiver<SlowPass> {
+        let (started, start) = oneshot::channel();
+        *self.slow_pass.lock().expect("no test panics in here") = Some(started);
+        start
+    }
+
+    fn run_slow_pass(&self) {
+        let mut armed = self.slow_pass.lock().expect("no test panics in here");
+        let Some(started) = armed.take_if(|_| steps::is_abandonable()) else {
+            return;
+        };
+        drop(armed);
+        let (running, pass) = oneshot::channel();
+        drop(started.send(pass));
+        // Like a real pass, it only calls a shared helper.
+        while !running.is_closed() {
+            std::hint::black_box(MediaTime::new(1, 3));
+        }
     }
 
     /// Takes over what another log has made.
@@ -114,6 +142,7 @@ impl Coordinator for Log {
     }
 
     fn state(&self) -> Arc<State> {
+        self.run_slow_pass();
         let reader = std::thread::current().id();
         let trap = self
             .trap

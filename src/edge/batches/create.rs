@@ -97,6 +97,12 @@ pub(crate) async fn create(
         Prologue::New(request, row) => (request, row),
         Prologue::Made(ulid) => return respond(&edge, None, Outcome::Exists(ulid)).await,
     };
+    let _request_memory = if request.files.iter().flatten().next().is_some() {
+        let rows = edge.memory.attached_rows.take(&workspace, MAX_BYTES).await;
+        Some(std::mem::replace(&mut memory, rows))
+    } else {
+        None
+    };
     let numbers_duplicates = request.number_duplicates == Some(true);
     let _project_memory = match &request.project_id {
         Some(id) => Some(edge.reserve_project(&workspace, id, 0).await),

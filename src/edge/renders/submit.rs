@@ -127,6 +127,7 @@ pub(crate) async fn submit_again(edge: &Edge, job: &Job) -> Result<Arc<Job>, Api
         let expanded = Expanded::verbatim(json, empty);
         let mut checked = shared.check_accepted(&owner, &expanded, request.public_url)?;
         checked.original = Some(Original {
+            render: id,
             submitted_at,
             valid_links: request.own_files.into_keys().collect(),
         });

@@ -15,6 +15,7 @@ use super::number_uses::Shown;
 use super::variables::{Kind, MAX_ITEMS, Variable, Variables};
 use super::{MAX_VIOLATIONS, Template, Values, units};
 use crate::composition::{Violation, ViolationCode, WarningCode};
+use crate::steps;
 
 /// The variable that a column or `--set` names.
 pub(super) struct Target<'a> {
@@ -174,6 +175,8 @@ impl Template {
 }
 
 pub(super) fn normalised(header: &str) -> String {
+    steps::charge(2 * steps::ALLOCATION);
+    steps::charge_copy(header.len());
     header
         .trim()
         .to_lowercase()

@@ -7,6 +7,7 @@ use csv::StringRecord;
 use super::blank_items::is_null;
 use super::notation;
 use super::row_slips::drops_quotes;
+use crate::steps;
 
 /// Rows that may precede the header.
 const MAX_TITLE_ROWS: usize = 100;
@@ -257,6 +258,7 @@ pub(super) fn records(text: &str, delimiter: u8, width: usize) -> impl Iterator<
     let mut number = 0;
     std::iter::from_fn(move || {
         while reader.read_record(&mut record).ok()? {
+            steps::charge(steps::ALLOCATION + record.len() as u64);
             // The reader skips empty lines, which are rows in a spreadsheet.
             let start = record
                 .position()

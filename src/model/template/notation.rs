@@ -7,6 +7,7 @@ use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed}
 use serde_json::Value;
 
 use super::{format, units};
+use crate::steps;
 
 const TRUE: &str = "true t yes y 1 on checked x ✓ ✔ ✅ wahr ja vrai oui verdadero sí si vero sì verdadeiro sim waar sant sand \
                     sann tosi prawda pravda igaz doğru истина да";
@@ -76,6 +77,7 @@ pub(super) fn boolean(text: &str) -> Option<bool> {
 pub(super) fn option<'a>(options: &'a [String], cell: &str) -> Option<&'a String> {
     let nfd = DecomposingNormalizerBorrowed::new_nfd();
     let is_equivalent = |option: &&String| {
+        steps::charge(steps::ALLOCATION);
         let [option, cell] = [option.as_str(), cell].map(|text| {
             nfd.normalize_iter(text.chars())
                 .flat_map(char::to_uppercase)

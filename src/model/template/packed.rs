@@ -14,6 +14,7 @@ use super::budget::Budget;
 use super::groups::MAX_GROUPED_ROWS;
 use super::json_rows::items_of;
 use crate::composition::{Json, ParseError, Violation, body_digest, canonical_bytes};
+use crate::steps;
 
 /// A list of rows that came from parsed JSON or CSV.
 #[derive(Debug)]
@@ -57,6 +58,7 @@ impl<T: Serialize + DeserializeOwned> Packed<T> {
 
     /// Parses the row at `index`, which must exist.
     pub fn get(&self, index: usize) -> T {
+        steps::charge_copy(self.ranges[index].len());
         serde_json::from_slice(&self.text[self.ranges[index].clone()])
             .expect("a row is no deeper than parsed JSON")
     }

@@ -63,6 +63,7 @@ use super::fields::violation;
 use super::scope::Scope;
 use super::variables::{HIGHEST_MAX_ITEMS, Kind, MAX_ITEMS, Variables};
 use crate::composition::{Violation, ViolationCode};
+use crate::steps;
 
 const MAX_BYTES: usize = 500;
 /// For each started [`MAX_ITEMS`] items of the longest list.
@@ -252,24 +253,24 @@ impl Expression {
         let root = Value::from_object(context);
         let multiple = max_items.div_ceil(MAX_ITEMS).clamp(1, ENVIRONMENTS.len());
         let max_fuel = MAX_FUEL * multiple as u64;
-        match self.run(&ENVIRONMENTS[multiple - 1], &root) {
-            Ok((value, consumed)) => {
-                *fuel += consumed;
-                Ok(value)
-            }
+        let (result, consumed) = match self.run(&ENVIRONMENTS[multiple - 1], &root) {
+            Ok((value, consumed)) => (Ok(value), consumed),
             Err(error) => {
                 // `minijinja` reports no consumption with an error, and a dropped element may fail for every item.
                 let is_early = self
                     .run(&LOW_FUEL, &root)
                     .is_err_and(|error| error.kind() != ErrorKind::OutOfFuel);
-                *fuel += if is_early {
+                let consumed = if is_early {
                     EARLY_FAILURE_FUEL
                 } else {
                     max_fuel
                 };
-                Err(evaluation_error(&error, max_fuel))
+                (Err(evaluation_error(&error, max_fuel)), consumed)
             }
-        }
+        };
+        *fuel += consumed;
+        steps::charge(consumed * steps::ARITHMETIC);
+        result
     }
 
     fn run(

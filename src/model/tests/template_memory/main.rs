@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod components;
+mod copies;
 mod growth;
 mod request;
 mod stressors;
