@@ -50,7 +50,7 @@ async fn every_route_names_the_limit() {
     let dry_run = |request| with(request, "dry_run", true.into());
     let window = with(slow.clone(), "window", json!({"to": 1}));
     let skipping = with(batch_of(&slow), "skip_invalid", true.into());
-    let edit = json!({"ops": [{"op": "set_direction", "text": "Calm"}]});
+    let edit = json!({"ops": [{"op": "set_direction", "notes": "Calm"}]});
     for (path, body, status) in [
         ("/v1/renders", slow.clone(), 422),
         ("/v1/preview", slow.clone(), 422),
