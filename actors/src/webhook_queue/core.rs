@@ -269,7 +269,7 @@ impl QueueCore {
             Some(200..=299) => DeliveryVerdict::Delivered,
             Some(410) => DeliveryVerdict::Gone,
             _ => match schedule.next(delivery.tries, now, jitter) {
-                // Unlike the receiver's pause, the due time survives a failover.
+                // The next leader restores the receiver's pause from this due time.
                 Some(due) => DeliveryVerdict::Retry(due.max(requested_until(answered, now))),
                 None => DeliveryVerdict::GiveUp,
             },
@@ -300,10 +300,10 @@ impl QueueCore {
         self.note(receiver, began, took, answered, schedule);
     }
 
-    /// Whether an endpoint is slow or paused, and so is not sent what it can do without.
+    /// Whether an endpoint is slow or paused, and so is not sent what it can do without. Until the log is read, any may be.
     pub(super) fn is_throttled(&self, endpoint: EndpointId, now: RanTime) -> bool {
         let receiver = Receiver::Endpoint(endpoint);
-        self.receivers.as_ref().is_some_and(|known| {
+        self.receivers.as_ref().is_none_or(|known| {
             known.pace(&receiver) == Pace::Slow || known.is_held(&receiver, now)
         })
     }

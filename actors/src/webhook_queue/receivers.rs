@@ -1,12 +1,14 @@
 //! How soon receivers answer. One that is slow gets one try at a time, and while it does not
 //! answer at all, none before a delay that grows. One that responds with 429 or `Retry-After` is paused too.
-//! What is known is in memory; a new leader takes it from the committed attempts, which lack that header.
+//! What is known is in memory; a new leader takes it from the committed attempts and due times.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::State;
-use cluster::model::{Delivery, DeliveryAttempt, EndpointId, LogTime, RanTime, Target};
+use cluster::model::{
+    Delivery, DeliveryAttempt, DeliveryStatus, EndpointId, LogTime, RanTime, Target,
+};
 use url::Url;
 
 use super::core::Schedule;
@@ -20,6 +22,7 @@ const SLOW: Duration = Duration::from_secs(5);
 const LONGEST_HOLD: Duration = Duration::from_secs(600);
 
 const TOO_MANY_REQUESTS: u16 = 429;
+const SERVICE_UNAVAILABLE: u16 = 503;
 
 /// From so many receivers on, those that were sent nothing for [`FORGET`] are dropped.
 const MANY: usize = 4096;
@@ -90,9 +93,10 @@ pub(super) struct Receivers {
 }
 
 impl Receivers {
-    /// Built from the committed attempts: each receiver is as its latest attempt left it.
+    /// Built from the committed attempts: each receiver is as its latest attempt left it, and paused if a due time says so.
     pub(super) fn from_log(state: &State, times: Times, schedule: &Schedule) -> Self {
         let mut latest: BTreeMap<Receiver, (LogTime, &[DeliveryAttempt])> = BTreeMap::new();
+        let mut pauses = Vec::new();
         for delivery in state.deliveries.values() {
             let (Some(receiver), Some(last)) = (Receiver::of(delivery), delivery.attempts.last())
             else {
@@ -100,6 +104,9 @@ impl Receivers {
             };
             if receiver.host(state).is_none() {
                 continue;
+            }
+            if is_postponed(delivery, last, times, schedule) {
+                pauses.push((receiver.clone(), delivery.due));
             }
             let known = latest
                 .entry(receiver)
@@ -119,6 +126,13 @@ impl Receivers {
                 };
                 let began = in_running_time(attempt.at, times);
                 receivers.tried(receiver.clone(), began, took, &answered, schedule);
+            }
+        }
+        for (receiver, due) in pauses {
+            if let Some(seen) = receivers.seen.get_mut(&receiver) {
+                let until = due.min(after(times.ran, LONGEST_HOLD));
+                seen.paused_until = seen.paused_until.max(until);
+                seen.refusals = seen.refusals.max(1);
             }
         }
         receivers
@@ -208,6 +222,31 @@ impl Receivers {
             && after(delivery.due, LONGEST_HOLD) < times.ran
             && after(began, all + LONGEST_HOLD) < times.ran
     }
+}
+
+/// Whether `Retry-After` has set the due time of a delivery, which is then later than the schedule would have it.
+/// Attempts do not store that header, so a pause that ends before the scheduled retry leaves no trace.
+fn is_postponed(
+    delivery: &Delivery,
+    last: &DeliveryAttempt,
+    times: Times,
+    schedule: &Schedule,
+) -> bool {
+    let is_waiting = delivery.status == DeliveryStatus::Pending && delivery.due > times.ran;
+    let Some(earlier_tries) = delivery.tries.checked_sub(1).filter(|_| is_waiting) else {
+        return false;
+    };
+    let ended = match last.status {
+        // An outage makes an attempt look older than it is. That errs towards a pause, which suits a busy receiver.
+        Some(TOO_MANY_REQUESTS | SERVICE_UNAVAILABLE) => {
+            in_running_time(last.at, times).plus_millis(last.duration_millis.into())
+        }
+        Some(_) => times.ran,
+        None => return false,
+    };
+    let most_jitter = 1.0;
+    let scheduled = schedule.next(earlier_tries, ended, most_jitter);
+    scheduled.is_some_and(|latest| latest < delivery.due && latest < after(ended, LONGEST_HOLD))
 }
 
 /// The end of the pause that a response's `Retry-After` asks for at `now`.

@@ -76,6 +76,72 @@ fn the_next_leader_does_not_retry_before_the_requested_time() {
 }
 
 #[test]
+fn the_next_leader_keeps_the_pause_for_all_deliveries_of_the_receiver() {
+    for (status, retry_after, first_contact) in [
+        (429, Some(300), 299),
+        (503, Some(300), 299),
+        (500, Some(300), 299),
+        (503, Some(6), 5),
+        (503, Some(u64::MAX), 599),
+        (503, None, 0),
+        (500, None, 0),
+    ] {
+        let mut world = World::new(&["http://busy.example/", "http://good.example/"]);
+        world.submit(4);
+        let busy = response(status, retry_after);
+        assert_eq!(contacted(&mut world, &busy, 2), [0]);
+        world.core = QueueCore::default();
+        assert!(world.core.is_throttled(BUSY, world.times().ran));
+        world.submit_of("acme", 5..=8);
+        let seconds = contacted(&mut world, &response(200, None), first_contact + 1);
+        assert_eq!(seconds, [first_contact], "{busy:?}");
+        assert!(!world.core.is_throttled(EndpointId(2), world.times().ran));
+    }
+}
+
+#[test]
+fn a_pause_is_told_from_a_scheduled_retry_with_any_jitter_and_after_an_outage() {
+    const HOUR: u64 = 3_600_000;
+    for (status, retry_after, attempts, outage, is_paused) in [
+        (503, None, 3, 0, false),
+        (503, Some(133), 3, 0, true),
+        (503, Some(300), 1, HOUR, true),
+        (503, None, 4, HOUR, false),
+        (503, None, 5, HOUR, false),
+        (500, None, 3, HOUR, false),
+        (500, Some(300), 3, HOUR, true),
+    ] {
+        let mut world = World::new(&["http://busy.example/"]);
+        let schedule = Schedule::default();
+        let busy = response(status, retry_after);
+        world.submit(1);
+        for _ in 0..attempts {
+            let ((due, _), ()) = world.state.due.get_min().unwrap();
+            world.now = world.now.max(due.0);
+            let id = world.lease()[0];
+            let delivery = world.state.deliveries[&id].as_ref().clone();
+            let began = world.times();
+            let most_jitter = 1.0;
+            world
+                .core
+                .sent(&delivery, began, &busy, began.ran, &schedule, most_jitter);
+            world.lease();
+        }
+        let times = Times {
+            now: LogTime(world.now + outage),
+            ..world.times()
+        };
+        let mut next = QueueCore::default();
+        next.round(&world.state, US, times, &schedule, false);
+        assert_eq!(
+            next.is_throttled(BUSY, times.ran),
+            is_paused,
+            "{busy:?} {attempts} times"
+        );
+    }
+}
+
+#[test]
 fn the_backlog_of_a_receiver_that_always_asks_for_a_pause_ends() {
     let mut world = World::new(&["http://busy.example/"]);
     // Eight tries of each, at four in ten minutes, would take a week.
