@@ -121,9 +121,9 @@ impl ServerChoice {
     }
 }
 
-/// A JSON string without control characters, which would act on the terminal; `-` if it is missing.
+/// A JSON string on one line; `-` if it is missing.
 pub(super) fn printable(value: &Value) -> String {
-    value.as_str().unwrap_or("-").replace(char::is_control, " ")
+    super::terminal::one_line(value.as_str().unwrap_or("-"))
 }
 
 /// A client of the admin API.

@@ -163,8 +163,7 @@ pub(super) fn describe(problem: &Value) -> String {
         .as_str()
         .map(|code| format!(" [{code}]"))
         .unwrap_or_default();
-    // Messages quote the composition, which must not control the terminal.
-    format!("{path}{message}{code}").replace(char::is_control, " ")
+    super::terminal::one_line(&format!("{path}{message}{code}"))
 }
 
 /// A client of one server.

@@ -3,16 +3,15 @@
 /// Prints a line on standard output, whose reader may be gone: `framelane doctor | head -1`.
 macro_rules! outln {
     ($($part:tt)*) => {
-        $crate::cli::print_line(format_args!($($part)*))
+        $crate::cli::terminal::print_line(format_args!($($part)*))
     };
 }
 
 /// Prints a line on standard error. One that cannot be written, on a full disk, is lost.
 macro_rules! errln {
-    ($($part:tt)*) => {{
-        use std::io::Write as _;
-        let _ = writeln!(std::io::stderr(), $($part)*);
-    }};
+    ($($part:tt)*) => {
+        $crate::cli::terminal::print_message(format_args!($($part)*))
+    };
 }
 
 mod admin_api;
@@ -44,14 +43,14 @@ mod serve;
 mod speak;
 mod table_file;
 mod task;
+mod terminal;
 mod transcribe;
 mod validate;
 mod values;
 mod version;
 mod workspaces;
 
-use std::fmt::Arguments;
-use std::io::{self, Write as _};
+use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -277,8 +276,10 @@ struct ServerFlags {
 
 /// Reads the call, carries it out, and returns its exit status. `commit` is that of the build, for `--version`.
 pub fn run(commit: Option<&str>) -> ExitCode {
-    let matches = version::command(commit).get_matches();
-    let call = Call::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let call = version::command(commit)
+        .try_get_matches()
+        .and_then(|matches| Call::from_arg_matches(&matches))
+        .unwrap_or_else(|error| terminal::exit_with_usage(&error));
     match call.command {
         Command::Serve {
             flags,
@@ -390,16 +391,6 @@ fn warn_of_default_data_dir(settings: &Settings) {
             "warning: using the data directory `{}`; for framelane.service, add `--config {PACKAGED}`",
             settings.data_dir.display()
         );
-    }
-}
-
-/// A closed pipe ends the output and not the command, whose exit code still counts.
-fn print_line(line: Arguments<'_>) {
-    match writeln!(io::stdout(), "{line}") {
-        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
-            errln!("framelane: failed to write to stdout: {error}");
-        }
-        _ => {}
     }
 }
 

@@ -3,6 +3,8 @@
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde_json::Value;
 
+use super::terminal::{escaped, one_line};
+
 /// A bar that disappears when dropped. It is hidden unless stderr is a terminal.
 pub(super) fn bar(template: &str, length: u64, is_quiet: bool) -> ProgressBar {
     if is_quiet {
@@ -15,15 +17,19 @@ pub(super) fn bar(template: &str, length: u64, is_quiet: bool) -> ProgressBar {
         .with_finish(ProgressFinish::AndClear)
 }
 
+/// `text` as the message of a bar.
+pub(super) fn message(text: &str) -> String {
+    escaped(&one_line(text))
+}
+
 /// Progress of an upload or download of `bytes`.
 pub(super) fn transfer(label: &str, bytes: u64, is_quiet: bool) -> ProgressBar {
-    let label = label.replace(char::is_control, " ");
     bar(
         "{bar:40} {bytes}/{total_bytes}  {wide_msg}",
         bytes,
         is_quiet,
     )
-    .with_message(label)
+    .with_message(message(label))
 }
 
 /// Progress of a render.
@@ -57,12 +63,12 @@ impl RenderProgress {
         self.bar.set_length(total);
         self.bar.set_position(done);
         let reason = render["waiting_reason"].as_str();
-        self.bar
-            .set_message(match (reason, render["eta_seconds"].as_f64()) {
-                (Some(reason), _) => format!("waiting: {reason}"),
-                (None, Some(eta)) => format!("{:.1} fps, {eta:.0} s left", self.bar.per_sec()),
-                (None, None) => render["status"].as_str().unwrap_or_default().to_owned(),
-            });
+        let status = match (reason, render["eta_seconds"].as_f64()) {
+            (Some(reason), _) => format!("waiting: {reason}"),
+            (None, Some(eta)) => format!("{:.1} fps, {eta:.0} s left", self.bar.per_sec()),
+            (None, None) => render["status"].as_str().unwrap_or_default().to_owned(),
+        };
+        self.bar.set_message(message(&status));
         if let Some(reason) = reason.filter(|reason| self.is_plain && *reason != self.reason) {
             reason.clone_into(&mut self.reason);
             errln!("waiting: {reason}");

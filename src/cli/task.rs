@@ -36,13 +36,12 @@ pub(super) async fn run(api: &Api, task_type: &str, body: &Value) -> anyhow::Res
             bail!(ApiError(task));
         }
         bar.set_position(task["progress_percent"].as_u64().unwrap_or(0));
-        bar.set_message(
+        bar.set_message(progress::message(
             task["waiting_reason"]
                 .as_str()
                 .or(task["progress_stage"].as_str())
-                .unwrap_or_default()
-                .to_owned(),
-        );
+                .unwrap_or_default(),
+        ));
         task = api.get(&format!("{path}?wait=1")).await?;
     }
     drop(bar);

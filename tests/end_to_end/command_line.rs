@@ -270,3 +270,39 @@ async fn the_plugin_registry_is_scanned_once_per_user() -> Result<()> {
     assert!(registry.metadata()?.len() > 10_000);
     Ok(())
 }
+
+#[tokio::test]
+async fn no_escape_sequence_of_the_input_reaches_the_terminal() -> Result<()> {
+    const NAME: &str = "a\x1b]0;title\x07\u{9b}2J.json";
+    let directory = tempfile::tempdir()?;
+    for (file, request) in [
+        ("include.json", serde_json::json!({"include": [NAME]})),
+        ("field.json", serde_json::json!({NAME: 1})),
+    ] {
+        tokio::fs::write(directory.path().join(file), request.to_string()).await?;
+    }
+    for arguments in [
+        ["validate", "include.json"].as_slice(),
+        &["validate", "include.json", "--json"],
+        &["render", "include.json", "-o", "out.mp4"],
+        &["validate", "field.json"],
+        &["validate", NAME],
+        &["validate", "field.json", NAME],
+    ] {
+        let done = framelane()
+            .args(arguments)
+            .current_dir(directory.path())
+            // As on a terminal: clap otherwise strips escape sequences.
+            .env("CLICOLOR_FORCE", "1")
+            .output()
+            .await?;
+        let printed = String::from_utf8([done.stdout, done.stderr].concat())?;
+        ensure!(
+            !done.status.success()
+                && printed.contains("2J.json")
+                && !printed.contains(|c: char| c.is_control() && c != '\n'),
+            "{arguments:?}: {printed:?}"
+        );
+    }
+    Ok(())
+}

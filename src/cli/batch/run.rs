@@ -194,7 +194,7 @@ impl<'a> Run<'a> {
                 .filter(|reason| !matches!(*reason, "first_row" | "capacity"));
             bar.set_message(
                 reason
-                    .map(|reason| format!("waiting: {reason}"))
+                    .map(|reason| progress::message(&format!("waiting: {reason}")))
                     .unwrap_or_default(),
             );
         }
