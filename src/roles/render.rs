@@ -36,7 +36,7 @@ use crate::worker::settings::WorkerSettings;
 use crate::worker::{NodeCodecs, people};
 
 pub use remote_leader::{Places, RemoteLeader};
-pub(crate) use workers::{adopt_facts, seed_registry, settings as worker_settings};
+pub(crate) use workers::{adopt_facts, sandbox_mode, seed_registry, settings as worker_settings};
 
 /// How long a node and its data last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

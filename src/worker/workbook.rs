@@ -1,5 +1,6 @@
 //! Converts Excel workbooks in a child process, `framelane worker --workbook`. A file of a few KiB can make the parser
-//! allocate or compute without bound, so the kernel limits both, whatever `render.sandbox` says.
+//! allocate or compute without bound, so the kernel limits both, whatever `render.sandbox` says. The child also enters the
+//! workers' sandbox before it reads the file.
 //!
 //! The child's stdin has a `Request` as one line of JSON, then the file. Its stdout has the encoded `Conversion`.
 
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tokio::io::AsyncWriteExt as _;
 
 use crate::program::{self, bounded};
+use crate::sandbox::{self, Mode, Policy};
 use crate::settings::inherited_variables;
 
 /// Private memory of the child, in bytes.
@@ -37,6 +39,7 @@ struct Request {
     options: SheetOptions,
     directory: Option<String>,
     cpu_seconds: u64,
+    sandbox: Mode,
 }
 
 /// Starts one process for each conversion. Callers bound how many run concurrently.
@@ -48,6 +51,8 @@ pub struct Converter {
     pub cpu_seconds: u64,
     /// That of a local workbook. A cell that names a file in it keeps that path instead of its link.
     pub directory: Option<String>,
+    /// `render.sandbox`.
+    pub sandbox: Mode,
 }
 
 impl Converter {
@@ -57,6 +62,7 @@ impl Converter {
             program: program.into(),
             cpu_seconds: CPU_SECONDS,
             directory: None,
+            sandbox: Mode::Auto,
         }
     }
 
@@ -77,6 +83,7 @@ impl Converter {
             options: options.clone(),
             directory: self.directory.clone(),
             cpu_seconds: self.cpu_seconds,
+            sandbox: self.sandbox,
         })?;
         request.push(b'\n');
         let mut command = program::command(&self.program, "--workbook", inherited_variables());
@@ -120,6 +127,10 @@ impl Converter {
             (Some(libc::SIGABRT), _) | (_, Some(PANICKED)) => {
                 WorkbookError::unreadable("the parser crashed")
             }
+            (Some(libc::SIGKILL), _) => WorkbookError::Process(
+                "it was killed by SIGKILL, probably because the machine ran out of memory"
+                    .to_owned(),
+            ),
             _ => WorkbookError::Process(format!("{status}: {:.1000}", messages.trim())),
         }
     }
@@ -138,7 +149,7 @@ fn out_of_memory() -> WorkbookError {
 /// Runs `framelane worker --workbook`.
 ///
 /// # Errors
-/// When a pipe breaks, or the limits cannot be set.
+/// When a pipe breaks, the limits cannot be set, or a required layer of the sandbox is missing.
 pub fn respond() -> anyhow::Result<()> {
     framelane_sandbox::ignore_requests_to_stop();
     framelane_sandbox::close_inherited();
@@ -146,12 +157,18 @@ pub fn respond() -> anyhow::Result<()> {
     let mut line = String::new();
     input.read_line(&mut line)?;
     let request: Request = serde_json::from_str(&line)?;
+    let confined = sandbox::confine(&Policy {
+        mode: request.sandbox,
+        ..Policy::default()
+    })?;
     framelane_sandbox::limit(MEMORY, request.cpu_seconds)?;
+    confined.seal()?;
     let mut file = Vec::new();
     let conversion = match input.read_to_end(&mut file) {
         Ok(_) => {
             file.shrink_to_fit();
             let directory = request.directory.as_deref().map(Path::new);
+            // Landlock does not restrict `stat`, so the directory needs no rule.
             let is_file = |name: &str| directory.is_some_and(|path| path.join(name).is_file());
             workbook_to_csv(&file, &request.options, &is_file)
         }

@@ -1,6 +1,10 @@
 //! Workbooks in batches, lists and `POST /v1/workbooks/csv`, with the real child process.
 
+use std::path::PathBuf;
+use std::process::Command;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use axum::http::Request;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -9,11 +13,13 @@ use framelane::roles::edge::ChildConverter;
 use framelane::worker::workbook::Converter;
 use framelane_model::template::{SheetCsv, SheetOptions, WorkbookError};
 use futures::future::{BoxFuture, join_all};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 use super::projects::{assert_has, project};
 use super::world::{Answer, World};
 use crate::support::binary::binary;
+use crate::support::skip;
 use crate::support::workbooks::Workbook;
 
 const PEOPLE: &[u8] = include_bytes!("../fixtures/people.xlsx");
@@ -23,6 +29,8 @@ const PEOPLE: &[u8] = include_bytes!("../fixtures/people.xlsx");
 pub(crate) struct Conversions {
     running: AtomicUsize,
     peak: AtomicUsize,
+    /// Runs instead of the binary.
+    wrapper: OnceLock<PathBuf>,
 }
 
 impl WorkbookConverter for Conversions {
@@ -34,7 +42,8 @@ impl WorkbookConverter for Conversions {
         Box::pin(async move {
             let running = self.running.fetch_add(1, Ordering::Relaxed) + 1;
             self.peak.fetch_max(running, Ordering::Relaxed);
-            let converter = ChildConverter(Converter::new(binary()));
+            let program = self.wrapper.get().map_or(binary(), PathBuf::as_path);
+            let converter = ChildConverter(Converter::new(program));
             let conversion = converter.to_csv(file, options).await;
             self.running.fetch_sub(1, Ordering::Relaxed);
             conversion
@@ -225,4 +234,57 @@ async fn a_converter_that_does_not_work_is_no_fault_of_the_file() {
             .await;
         assert!(matches!(error, Err(WorkbookError::Process(_))), "{error:?}");
     }
+}
+
+/// The number of seccomp filters of a process. `None` if it has ended, or the kernel does not say.
+fn seccomp_filters(process: &str) -> Option<u32> {
+    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
+    let (_, rest) = status.split_once("Seccomp_filters:")?;
+    rest.split_whitespace().next()?.parse().ok()
+}
+
+#[tokio::test]
+async fn the_converter_is_sandboxed_and_the_response_says_if_it_was_killed() {
+    let Some(inherited) = seccomp_filters("self") else {
+        return skip::report("the kernel does not report seccomp filters");
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let [source, wrapper, pid_file] =
+        ["source", "wrapper", "wrapper.pid"].map(|name| directory.path().join(name));
+    let script = format!(
+        "#!/bin/sh\necho $$ > \"$0.pid\"\nexec '{}' \"$@\"\n",
+        binary().display()
+    );
+    std::fs::write(&source, script).unwrap();
+    // A file that this process has written may still be open in another test's fork, and then cannot be executed.
+    let installed = Command::new("install").args([&source, &wrapper]).status();
+    assert!(installed.unwrap().success());
+    let world = World::new();
+    world.conversions.wrapper.set(wrapper).unwrap();
+    let key = world.key(Some("a"));
+    let slow = Workbook {
+        sheets: 2_000,
+        rows: "<row/>".repeat(200_000),
+        ..Workbook::default()
+    };
+    let file = slow.bytes();
+    let kill_once_sandboxed = async {
+        loop {
+            let pid = std::fs::read_to_string(&pid_file).unwrap_or_default();
+            if let Some(pid) = pid.strip_suffix('\n')
+                && seccomp_filters(pid) > Some(inherited)
+            {
+                let pid = Pid::from_raw(pid.parse().unwrap()).unwrap();
+                return kill_process(pid, Signal::KILL).unwrap();
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    let (response, killed) = tokio::join!(
+        convert(&world, &key, "", &file),
+        tokio::time::timeout(Duration::from_secs(60), kill_once_sandboxed),
+    );
+    killed.expect("the converter has no seccomp filter");
+    assert_has(&response, 503, "killed by SIGKILL");
+    assert_eq!(response.code(), "not_ready");
 }

@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use self::embedded::Embedded;
 use crate::composition::{Violation, ViolationCode};
 use crate::context::Edge;
-use crate::error::{ApiError, ErrorBody};
+use crate::error::{ApiError, Code, ErrorBody};
 use crate::extract::{Accepts, JsonBody, Workspace};
 use crate::memory::until_sent;
 use crate::openapi::{FileBytes, errors};
@@ -123,7 +123,7 @@ impl JsonBody {
         (status = 200, description = "The sheet", content_type = "text/csv", body = String),
         (status = 408, body = ErrorBody, description = "`request_timeout`"),
         (status = 413, body = ErrorBody, description = "`body_too_large`"),
-        errors::BadQuery, errors::Violations,
+        errors::BadQuery, errors::Violations, errors::NotReady,
     ))]
 pub(crate) async fn to_csv(
     State(edge): State<Edge>,
@@ -164,7 +164,15 @@ fn rejection(error: &WorkbookError, owner: &str, file: &str) -> ApiError {
         WorkbookError::Filtered { .. } => (FILTERED_ROWS, ViolationCode::Required),
         WorkbookError::TooLarge(_) => (file, ViolationCode::LimitExceeded),
         WorkbookError::Invalid(_) => (file, ViolationCode::Type),
-        WorkbookError::Process(cause) => return ApiError::unexpected("convert a workbook", cause),
+        WorkbookError::Process(cause) => {
+            tracing::error!(?cause, "failed to convert a workbook");
+            let message = format!("The workbook converter failed: {cause}. Retry the request.");
+            return ApiError::new(Code::NotReady, &message).with_detail(
+                "workbook_converter",
+                "unavailable",
+                message,
+            );
+        }
     };
     ApiError::validation(vec![Violation {
         path: member(owner, field),
