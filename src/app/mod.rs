@@ -3,6 +3,7 @@
 
 mod access;
 pub mod backup;
+mod data_dir;
 mod deliveries;
 pub mod keys;
 mod raft_runtime;
@@ -150,6 +151,8 @@ impl App {
             }
             _ => (None, None),
         };
+        // The subdirectories exist by now, and no work has started.
+        data_dir::make_private(&data_dir, &settings.objects_dir());
         if let Some(ClusterLog::Member(member)) = &access.log {
             background.push(tokio::spawn(coordinator::report_jobs(member.clone())));
         }
@@ -212,7 +215,10 @@ impl App {
                 coordinator: log.port(),
                 observer: Arc::new(observer),
                 previewer: access.previewer(previews, log, &relay),
-                workbooks: Arc::new(ChildConverter(Converter::new(program))),
+                workbooks: Arc::new(ChildConverter(Converter {
+                    sandbox: render::sandbox_mode(&settings),
+                    ..Converter::new(program)
+                })),
                 store: Arc::new(PromptStore(Arc::clone(&store))),
                 clock: Arc::new(log.clone()),
                 config: crate::roles::edge::config(&settings, &data_dir, keeps_data, addresses)?,

@@ -10,7 +10,7 @@ mod tests;
 use std::collections::{HashMap, HashSet};
 use std::fs::{self, File, FileTimes};
 use std::io;
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -400,7 +400,11 @@ impl SourceCache {
 
     fn incoming(&self) -> io::Result<tempfile::TempDir> {
         let parent = self.directory.join(INCOMING);
-        fs::create_dir_all(&parent)?;
+        // The first use also creates the cache's directory, which is for this user alone.
+        fs::DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&parent)?;
         tempfile::tempdir_in(parent)
     }
 

@@ -182,6 +182,30 @@ async fn a_new_data_directory_is_its_owners_alone() -> Result<()> {
 }
 
 #[tokio::test]
+async fn the_subdirectories_of_an_existing_data_directory_become_private() -> Result<()> {
+    let turn = shared_turn().await?;
+    let mode = |path: &Path| anyhow::Ok(path.metadata()?.permissions().mode() & 0o777);
+    let open = |path: &Path| std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755));
+    let data = turn.bench.file("data");
+    let objects = data.join("objects");
+    std::fs::create_dir_all(&objects)?;
+    open(&data)?;
+    open(&objects)?;
+    let _server = node().data_in(data.clone()).start().await?;
+    let mut private = Vec::new();
+    for entry in std::fs::read_dir(&data)? {
+        let path = entry?.path();
+        if path.is_dir() {
+            assert_eq!(mode(&path)?, 0o700, "{}", path.display());
+            private.push(path);
+        }
+    }
+    assert!(private.contains(&objects) && private.contains(&data.join("raft")));
+    assert_eq!(mode(&data)?, 0o755);
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_wrong_call_exits_with_two() -> Result<()> {
     for args in [
         ["keys", "create", "--workspace", "My Films"].as_slice(),

@@ -1,5 +1,6 @@
 //! The source cache over a local store.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use framelane_types::disk_space::DiskSpace;
@@ -73,6 +74,15 @@ async fn concurrent_users_and_later_starts_share_one_download() {
         futures::future::try_join_all(users).await.unwrap();
     }
     assert_eq!(BYTES.load(Ordering::Relaxed), 10);
+}
+
+#[tokio::test]
+async fn the_first_use_creates_a_private_directory() {
+    let node = Node::new();
+    let cache = node.start(100, |_| {});
+    drop(node.get(&cache, 10).await);
+    let directory = node.dir.path().join("cache").metadata().unwrap();
+    assert_eq!(directory.permissions().mode() & 0o777, 0o700);
 }
 
 #[tokio::test]
