@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use axum::body::{Body, to_bytes};
-use serde_json::json;
+use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::access::operations;
-use super::batches::{feed, path_of, unfinished};
+use super::batches::{feed, path_of, post_csv, unfinished};
 use super::key_scopes::create;
-use super::projects::project;
+use super::projects::{assert_has, project};
 use super::world::{World, composition, post};
+use crate::support::zip::Archive;
 
 const PASSWORD: &str = "hunter2";
 const URL: &str = "https://ops:hunter2@hooks.example/in";
@@ -18,15 +19,45 @@ const MASKED: &str = "https://ops:***@hooks.example/in";
 
 #[tokio::test]
 async fn no_route_shows_a_read_key_the_password() {
-    let world = World::new();
+    for (webhook_url, valid, invalid) in [
+        ("{{hook}}", URL, "https://ops:hunter2@other.example/"),
+        (
+            "{{hook}}",
+            "http:/ops:hunter2@hooks.example/in",
+            "http:ops:hunter2@other.example",
+        ),
+        (
+            "https://ops:{{hook}}@hooks.example/in",
+            PASSWORD,
+            "hunter22",
+        ),
+        (
+            "https://{{hook}}/in",
+            "ops:hunter2@hooks.example",
+            "ops:hunter2@other.example",
+        ),
+    ] {
+        only_a_full_key_sees_the_password(webhook_url, valid, invalid).await;
+    }
+}
+
+/// A template whose `webhook_url` reads the variable `hook`, of which `option` is the only value.
+fn template(webhook_url: &str, option: &str) -> Value {
     let mut template = composition();
-    template["variables"] = json!({"hook": {"type": "enum", "options": [URL], "default": URL}});
-    template["webhook_url"] = json!("{{hook}}");
+    template["variables"] =
+        json!({"hook": {"type": "enum", "options": [option], "default": option}});
+    template["webhook_url"] = json!(webhook_url);
+    template
+}
+
+async fn only_a_full_key_sees_the_password(webhook_url: &str, valid: &str, invalid: &str) {
+    let world = World::new();
+    let template = template(webhook_url, valid);
     let project = project(&world, &template).await;
     world.post("/v1/webhooks", &json!({"url": URL})).await;
     let request = json!({
         "render_request": template, "webhook_url": URL, "skip_invalid": true,
-        "rows": [{"hook": URL}, {"hook": "https://ops:hunter2@other.example/"}],
+        "rows": [{"hook": valid}, {"hook": invalid}],
     });
     let batch = path_of(&world.post("/v1/batches", &request).await);
     feed(&world);
@@ -78,7 +109,31 @@ async fn no_route_shows_a_read_key_the_password() {
         format!("{batch}/manifest"),
         format!("{batch}/manifest?format=json"),
     ]);
-    assert_eq!(leaks, [BTreeSet::new(), whole]);
+    assert_eq!(leaks, [BTreeSet::new(), whole], "{valid} in {webhook_url}");
+}
+
+#[tokio::test]
+async fn the_archive_masks_the_column_that_fills_a_password_and_the_project_stays_valid() {
+    let world = World::new();
+    let template = template("https://ops:{{hook}}@hooks.example/in", PASSWORD);
+    let project = project(&world, &template).await;
+    let id = project.trim_start_matches("/v1/projects/");
+    let csv = format!("Customer,Hook\nAna,{PASSWORD}\n");
+    let batch = path_of(&post_csv(&world, &format!("project_id={id}"), csv).await);
+    feed(&world);
+    let job = unfinished(&world, 1).await[0];
+    world.complete(job, b"video").await;
+
+    let redirect = world.get(&format!("{batch}/download")).await;
+    let response = world.get(redirect.header("location").unwrap()).await;
+    let archive = Archive::from_bytes(&response.bytes).unwrap();
+    assert_eq!(archive.rows[0]["Customer"], "Ana");
+    assert_eq!(archive.rows[0]["Hook"], "***");
+
+    let key = create(&world, &json!({"scope": "read"})).await;
+    let shown = world.ask("GET", &project, Some(&key)).await;
+    assert_has(&shown, 200, r#""ok":true"#);
+    assert_eq!(shown.json()["variables"]["hook"]["default"], "***");
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, Bytes};
+use cluster::model::NewBatch;
 use cluster::state::RenderBatch;
 use futures::future::try_join_all;
 use futures::stream::{self, BoxStream};
@@ -18,12 +19,12 @@ use super::read::{latest_status, row_of, status_name};
 use super::stored::{Index, Part};
 use crate::context::Edge;
 use crate::describe::warnings;
-use crate::error::{ApiError, Detail};
+use crate::error::ApiError;
 use crate::memory::until_sent;
-use crate::passwords::Passwords;
+use crate::passwords::{Passwords, SecretVariables};
 use crate::pool::detached;
 use crate::signing::FilePart;
-use crate::template::{Row, Table, Values, manifest_line};
+use crate::template::{Document, Row, Table, Values, manifest_line};
 
 /// Bytes of input after which a chunk ends.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -55,12 +56,12 @@ impl Manifest {
     pub(super) async fn open(self) -> Result<BoxStream<'static, io::Result<Bytes>>, ApiError> {
         let index = self.edge.index(self.batch.new.id).await?;
         let mut chunks = chunks(&index, self.batch.new.rows).into_iter();
+        let secrets = secret_variables(&self.edge, &self.batch.new, self.passwords).await?;
+        let secrets = Arc::new(secrets);
         let manifest = Arc::new(self);
-        let first = Arc::clone(&manifest)
-            .chunk(chunks.next().unwrap_or_default())
-            .await?;
-        let rest =
-            stream::iter(chunks).then(move |rows| detached(Arc::clone(&manifest).chunk(rows)));
+        let chunk = move |rows| Arc::clone(&manifest).chunk(rows, Arc::clone(&secrets));
+        let first = chunk(chunks.next().unwrap_or_default()).await?;
+        let rest = stream::iter(chunks).then(move |rows| detached(chunk(rows)));
         let bodies = stream::iter([Ok::<_, ApiError>(first)]).chain(rest);
         Ok(bodies
             .map_err(|error| io::Error::other(error.reason()))
@@ -69,7 +70,11 @@ impl Manifest {
             .boxed())
     }
 
-    async fn chunk(self: Arc<Self>, rows: Range<u32>) -> Result<Body, ApiError> {
+    async fn chunk(
+        self: Arc<Self>,
+        rows: Range<u32>,
+        secrets: Arc<SecretVariables>,
+    ) -> Result<Body, ApiError> {
         let edge = &self.edge;
         let new = &self.batch.new;
         let parts = Vec::from_iter(
@@ -85,7 +90,7 @@ impl Manifest {
         let results = try_join_all(reads).await?;
         let manifest = Arc::clone(&self);
         let write = move || {
-            let text = manifest.lines(&input, rows, results)?;
+            let text = manifest.lines(&input, rows, results, &secrets)?;
             Ok::<_, ApiError>(until_sent(input.memory, text.len(), Body::from(text)))
         };
         edge.reads.run(&new.workspace, write).await?
@@ -96,6 +101,7 @@ impl Manifest {
         input: &Excerpt,
         rows: Range<u32>,
         results: Vec<Results>,
+        secrets: &SecretVariables,
     ) -> Result<Vec<u8>, ApiError> {
         let table = Table {
             columns: input.parse(Part::Columns)?,
@@ -107,16 +113,21 @@ impl Manifest {
             text = csv_header(&table);
         }
         for (index, mut results) in rows.zip(results) {
-            if let Some(errors) = input.parse::<Option<Vec<Detail>>>(Part::Errors(index))? {
-                let lines = errors
-                    .iter()
-                    .map(|error| format!("{}: {} [{}]", error.path, error.message, error.code));
+            if let Some(errors) = input.parse::<Option<Vec<Value>>>(Part::Errors(index))? {
+                let lines = errors.into_iter().map(|mut error| {
+                    secrets.mask_finding(&mut error);
+                    let [path, message, code] = ["path", "message", "code"]
+                        .map(|field| error[field].as_str().unwrap_or_default());
+                    format!("{path}: {message} [{code}]")
+                });
                 let [.., error] = &mut results;
                 *error = Vec::from_iter(lines).join("; ").into();
             }
             (self.adjust)(index, &mut results)?;
             let row: Option<Row> = input.parse(Part::Row(index))?;
-            let mut cells = table.cells(&row.unwrap_or_default());
+            let row = row.unwrap_or_default();
+            let mut cells = table.cells(&row);
+            secrets.mask_cells(row.values, &mut cells);
             cells.extend(
                 Table::MANIFEST_COLUMNS
                     .map(str::to_owned)
@@ -139,6 +150,25 @@ impl Manifest {
         }
         Ok(text)
     }
+}
+
+/// The variables of a batch's template whose values a response masks.
+pub(super) async fn secret_variables(
+    edge: &Edge,
+    batch: &NewBatch,
+    passwords: Passwords,
+) -> Result<SecretVariables, ApiError> {
+    if passwords == Passwords::Whole {
+        return Ok(SecretVariables::default());
+    }
+    let input = edge
+        .excerpt(batch.id, Reader::Request, vec![Part::Document])
+        .await?;
+    let find = move || {
+        let document: Document = input.parse(Part::Document)?;
+        Ok::<_, ApiError>(SecretVariables::of(&document.render_request))
+    };
+    edge.reads.run(&batch.workspace, find).await?
 }
 
 /// The rows of each chunk. A line has every column, also those that its row lacks.

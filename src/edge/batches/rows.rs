@@ -17,7 +17,7 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 
 use super::INVALID;
 use super::inputs::Reader;
-use super::manifest::{Format, Manifest};
+use super::manifest::{Format, Manifest, secret_variables};
 use super::read::{latest_status, row_of, status_name};
 use super::stored::Part;
 use crate::body::RenderBody;
@@ -184,6 +184,7 @@ async fn values_of(
         rows.iter()
             .flat_map(|&row| [Part::Row(row), Part::Errors(row)]),
     );
+    let secrets = secret_variables(edge, &batch.new, passwords).await?;
     let input = edge.excerpt(batch.new.id, Reader::Request, parts).await?;
     let extract = move || {
         let mut values = RowValues::new();
@@ -193,7 +194,10 @@ async fn values_of(
             to_raw_value(&value).map_err(|error| ApiError::unexpected("serialise a row", error))
         };
         for index in rows {
-            let row: Option<Row> = input.parse(Part::Row(index))?;
+            let mut row: Option<Row> = input.parse(Part::Row(index))?;
+            if let Some(row) = &mut row {
+                secrets.mask_values(&mut row.values);
+            }
             file_rows.extend(
                 row.as_ref()
                     .and_then(Row::file_row)
@@ -201,7 +205,10 @@ async fn values_of(
             );
             let text = row.map(|row| serialise(row.values.into())).transpose()?;
             values.insert(Part::Row(index), text);
-            let errors: Option<Value> = input.parse(Part::Errors(index))?;
+            let mut errors: Option<Value> = input.parse(Part::Errors(index))?;
+            for error in errors.iter_mut().filter_map(Value::as_array_mut).flatten() {
+                secrets.mask_finding(error);
+            }
             values.insert(Part::Errors(index), errors.map(serialise).transpose()?);
         }
         Ok::<_, ApiError>(((values, file_rows), input.memory))

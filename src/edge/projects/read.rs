@@ -7,8 +7,8 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use cluster::model::{Project, ProjectId};
 use serde::Serialize;
-use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use crate::context::Edge;
@@ -56,7 +56,8 @@ pub(crate) struct ProjectBody {
     ok: Option<bool>,
     /// Errors and warnings, with the variables' examples. Absent in lists, unless the project cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
-    violations: Option<Vec<JudgedBody>>,
+    #[schema(value_type = Option<Vec<JudgedBody>>)]
+    violations: Option<Vec<Value>>,
     /// The composition or template. Only on creation and with `view=full`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
@@ -177,7 +178,9 @@ fn describe_unreadable(project: &Project) -> ProjectBody {
     };
     ProjectBody {
         ok: Some(false),
-        violations: Some(vec![JudgedBody::error(super::unreadable("render_request"))]),
+        violations: Some(vec![json!(JudgedBody::error(super::unreadable(
+            "render_request"
+        )))]),
         ..describe(project, &empty, project.version)
     }
 }
@@ -188,7 +191,8 @@ pub(super) fn findings(
     workspace: &str,
     document: &Document,
 ) -> (bool, Vec<JudgedBody>) {
-    let judged = document.template().and_then(|template| {
+    let judged = edge.within_steps(|| {
+        let template = document.template()?;
         let expanded = edge.expand(&template, &[], Missing::Sample)?;
         match edge
             .validate(workspace, &expanded.json)
@@ -233,8 +237,14 @@ pub(super) async fn describe_whole(
     let (mut document, version) = edge.document(&project, version).await?;
     let (shared, workspace) = (edge.clone(), project.workspace.clone());
     let work = move || {
-        passwords.apply_to_document(&mut document);
-        let (ok, violations) = findings(&shared, &project.workspace, &document);
+        let secrets = passwords.apply_to_document(&mut document);
+        let (ok, found) = findings(&shared, &project.workspace, &document);
+        secrets.mask_template(&mut document.render_request);
+        let mut violations = Vec::from_iter(found.iter().map(|finding| json!(finding)));
+        for violation in &mut violations {
+            secrets.mask_finding(violation);
+            passwords.apply(violation);
+        }
         let body = describe(&project, &document, version);
         ProjectBody {
             ok: Some(ok),
@@ -316,7 +326,8 @@ async fn list_item(
     let serialise = move || {
         to_raw_value(&match document {
             Ok((mut document, version)) => {
-                passwords.apply_to_document(&mut document);
+                let secrets = passwords.apply_to_document(&mut document);
+                secrets.mask_template(&mut document.render_request);
                 describe(&project, &document, version)
             }
             Err(_) => describe_unreadable(&project),

@@ -5,7 +5,7 @@ use cluster::model::{Delivery, DeliveryStatus, Endpoint, LogTime, Subject, Targe
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::urls::masked;
+use crate::passwords::without_password;
 use crate::timestamp::rfc3339;
 
 /// The statuses of deliveries with their names.
@@ -55,7 +55,7 @@ impl WebhookBody {
         Self {
             id: endpoint.id.to_string(),
             object: "webhook",
-            url: masked(&endpoint.url),
+            url: without_password(&endpoint.url),
             events: endpoint.events.iter().map(|kind| kind.name()).collect(),
             status: if endpoint.disabled.is_some() {
                 "disabled"
@@ -176,10 +176,10 @@ impl DeliveryBody {
     /// A delivery, with where it goes by this state.
     pub(super) fn of(delivery: &Delivery, state: &State) -> Self {
         let (webhook_id, url) = match &delivery.target {
-            Target::Url(url) => (None, Some(masked(url))),
+            Target::Url(url) => (None, Some(without_password(url))),
             Target::Endpoint(id) => {
                 let endpoint = state.endpoints.get(id);
-                let url = endpoint.map(|endpoint| masked(&endpoint.url));
+                let url = endpoint.map(|endpoint| without_password(&endpoint.url));
                 (Some(id.to_string()), url)
             }
         };

@@ -8,7 +8,6 @@ mod endpoints;
 mod event;
 mod secret;
 mod sender;
-mod urls;
 
 use axum::extract::{FromRequestParts, RawPathParams};
 use axum::http::request::Parts;
