@@ -1,6 +1,8 @@
 //! Laws of the state machine over random histories: sensible commands, stale ones, repeated
 //! ones and invalid ones, in any order.
 
+#[path = "support/deliveries.rs"]
+mod deliveries;
 #[path = "support/history.rs"]
 mod history;
 #[path = "support/scans.rs"]
@@ -48,6 +50,12 @@ proptest! {
     }
 
     #[test]
+    fn deliveries_to_one_key_run_alone_and_none_replaces_a_later_one(steps in deliveries::any_history()) {
+        let (_, state) = deliveries::run(&steps);
+        scans::compare(&state);
+    }
+
+    #[test]
     fn an_epoch_is_never_used_twice(steps in any_history()) {
         let mut seen = BTreeSet::<Epoch>::new();
         run(&steps, |_, _, outcome, _| {
@@ -87,7 +95,8 @@ proptest! {
                         let pending = Some(DestinationStatus::Pending);
                         let is_retry = matches!(command, Command::Redeliver { .. } | Command::RetryBatch { .. });
                         if is_retry {
-                            prop_assert!(job.delivery_error().is_some() && now.destination == pending);
+                            prop_assert!(job.delivery_error().is_some());
+                            prop_assert!(now.destination == pending || after.superseded_by(*id).is_some());
                         } else {
                             prop_assert_eq!(&job.destination, &pending);
                         }

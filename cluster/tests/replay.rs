@@ -2,6 +2,8 @@
 //! were written once, by the last build of their level; `UPDATE_FIXTURES=1` adds one that is
 //! not there yet and never touches one that is.
 
+#[path = "support/deliveries.rs"]
+mod deliveries;
 #[path = "support/history.rs"]
 mod history;
 #[path = "support/level_9.rs"]
@@ -33,6 +35,16 @@ fn count(level: Level) -> usize {
 fn write(path: &PathBuf, level: Level) {
     let mut runner = TestRunner::deterministic();
     let mut kept: Vec<Kept> = Vec::new();
+    while level == Level::DELIVERY_ORDER && kept.len() < count(level) {
+        let tree = deliveries::any_history().new_tree(&mut runner);
+        let (entries, state) = deliveries::run(&tree.expect("a history").current());
+        let is_superseded = |id: &JobId| state.superseded_by(*id).is_some();
+        if state.jobs.keys().any(is_superseded) && state.jobs.values().any(|job| job.is_transfer())
+        {
+            let snapshot = cluster::state::encode(&state).expect("a state encodes");
+            kept.push((entries, snapshot));
+        }
+    }
     while kept.len() < count(level) {
         let steps = history::any_history()
             .new_tree(&mut runner)

@@ -25,7 +25,7 @@ use std::path::PathBuf;
 
 use cluster::command::*;
 use cluster::model::*;
-use fixture_names::{name, with_readers};
+use fixture_names::{name, with_keys, with_readers};
 
 fn object(name: &str) -> ObjectRef {
     ObjectRef {
@@ -575,7 +575,7 @@ fn old_bytes_of_every_command_decode_and_are_what_we_still_write() {
         .chain(level_16::commands())
         .chain(level_23::commands())
         .chain(level_10::commands(&cluster::State::default(), [0; 4]));
-    for (fixture, command) in with_readers(all.collect()) {
+    for (fixture, command) in with_keys(with_readers(all.collect())) {
         // One command may have several files, one for each of its shapes.
         assert!(fixture.starts_with(name(&command)), "{fixture}");
         let stamped = Stamped {

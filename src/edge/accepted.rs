@@ -1,6 +1,8 @@
 //! What answers show of an accepted request: all but its elements, so that what is remembered
 //! of a render is small whatever its client sent.
 
+use cluster::model::Digest;
+
 use crate::composition::{Outline, Warning};
 use crate::plan::RequestObject;
 
@@ -29,6 +31,13 @@ impl AcceptedRequest {
             warnings: request.warnings,
             public_url: request.public_url,
         }
+    }
+
+    /// Identifies the object at its destination. A bucket has one name in the settings, whatever its endpoint, and
+    /// validation leaves a key one spelling.
+    pub(super) fn delivery_key(&self) -> Option<Digest> {
+        let (bucket, key) = self.composition.destination.as_ref()?;
+        Some(crate::store::digest(format!("{bucket}/{key}").as_bytes()))
     }
 
     /// Milliseconds of output as far as they were known when it was accepted; 0 where other sources decide.

@@ -233,6 +233,8 @@ pub(crate) struct DestinationBody {
     /// Delivery time.
     #[schema(format = DateTime)]
     pub(crate) delivered_at: Option<String>,
+    /// ID of a render that was accepted later and has been delivered to this key, so that nothing was written.
+    pub(crate) superseded_by: Option<String>,
     /// Failure reason.
     pub(crate) error: Option<RenderErrorBody>,
 }

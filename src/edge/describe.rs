@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::model::{
-    Artifact, DestinationStatus, FrameIndex, FrameRate, JobError, JobStatus, Label, LogTime,
+    Artifact, DestinationStatus, FrameIndex, FrameRate, JobError, JobId, JobStatus, Label, LogTime,
 };
 use cluster::state::Job;
 use framelane_model::faces::FACES;
@@ -213,16 +213,17 @@ impl Shared {
             sha256: artifact.object.sha256.to_string(),
             thumbnail_url: thumbnail.map(|link| link.url),
             captions_url: captions.map(|link| link.url),
-            destination: destination(job, details),
+            destination: destination(job, details, self.state().superseded_by(job.id)),
         })
     }
 
     /// Whether the files of a completed job are neither purged nor expired.
     pub(super) fn keeps_files_of(&self, job: &Job) -> bool {
         let now = u128::from(self.now().0);
-        !self.state().is_purged(job.id)
-            && job.finished_at.is_none_or(|finished| {
-                u128::from(finished.0) + self.artifact_retention().as_millis() > now
+        let state = self.state();
+        !state.is_purged(job.id)
+            && state.retained_from(job).is_none_or(|start| {
+                u128::from(start.0) + self.artifact_retention().as_millis() > now
             })
     }
 
@@ -388,7 +389,11 @@ fn summary(request: &AcceptedRequest, job: &Job, details: &Details) -> Compositi
     }
 }
 
-fn destination(job: &Job, details: &Details) -> Option<DestinationBody> {
+fn destination(
+    job: &Job,
+    details: &Details,
+    superseded_by: Option<JobId>,
+) -> Option<DestinationBody> {
     let status = job.destination.as_ref()?;
     let (bucket, key) = details.request.as_ref()?.composition.destination.clone()?;
     let (name, delivered_at, error) = match status {
@@ -396,12 +401,15 @@ fn destination(job: &Job, details: &Details) -> Option<DestinationBody> {
         DestinationStatus::Delivered { at } => ("delivered", Some(rfc3339(*at)), None),
         DestinationStatus::Failed(error) => ("failed", None, Some(error.into())),
     };
+    // The state may be newer than `job`.
+    let superseded_by = superseded_by.filter(|_| delivered_at.is_some());
     Some(DestinationBody {
         kind: "s3",
         bucket,
         key,
         status: name,
         delivered_at,
+        superseded_by: superseded_by.map(|later| later.to_string()),
         error,
     })
 }

@@ -6,6 +6,7 @@
 //! state takes depends on its level: [`Command::required_level`].
 
 mod batch;
+mod destinations;
 mod erasure;
 mod outcome;
 mod reader;
@@ -20,6 +21,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 pub use batch::{Batch, BatchGrant, BatchRelease, BatchReport};
+pub use destinations::{Adoption, KeyedRender};
 pub use erasure::InputReplacement;
 pub use outcome::{BatchOutcome, Granted, Outcome, Rejection, RoundOutcome};
 pub use reader::NewReader;
@@ -310,6 +312,10 @@ pub enum Command {
     },
     /// Creates work whose sources are files of these renders. They cannot be purged until it has finished.
     CreateReader(NewReader, BTreeSet<JobId>),
+    /// Admits a render with a destination, or finds the one that its idempotency key admitted.
+    AdmitKeyed(Box<KeyedRender>),
+    /// Gives their keys to renders that were admitted without one.
+    AdoptRenders(Vec<Adoption>),
 }
 
 impl Command {
@@ -344,6 +350,7 @@ impl Command {
                 | Self::EraseRow { .. }
                 | Self::RetryBatch { .. }
                 | Self::CreateReader(..)
+                | Self::AdmitKeyed(_)
                 | Self::Reseal(_)
         )
     }
@@ -370,6 +377,7 @@ impl Command {
                 | Self::ForgetNodes(_)
                 | Self::ContinueErasure { .. }
                 | Self::FinishDeletions(_)
+                | Self::AdoptRenders(_)
         )
     }
 
@@ -422,6 +430,7 @@ impl Command {
             | Self::EraseWorkspace { .. } => Level::WORKSPACES,
             Self::Redeliver { .. } => Level::REDELIVERY,
             Self::CreateReader(..) => Level::READERS,
+            Self::AdmitKeyed(_) | Self::AdoptRenders(_) => Level::DELIVERY_ORDER,
             Self::CreateEndpoint(endpoint)
                 if endpoint.events.contains(&EventKind::RenderDeliveryFailed) =>
             {

@@ -174,6 +174,7 @@ impl State {
         }
         self.library.batches.insert(id, Arc::new(batch));
         self.library.open_batches.insert(id, ());
+        self.note_accepted(RecordId::Batch(id));
         self.complete_if_done(id);
         Outcome::Accepted
     }
@@ -192,6 +193,9 @@ impl State {
         let outcome = self.submit(render.admission, render.has_remote_sources);
         if outcome == Outcome::Submitted(job) {
             self.library.origins.insert(job, origin);
+            if let Some((batch, _)) = origin.batch {
+                self.inherit_age(RecordId::Job(job), RecordId::Batch(batch));
+            }
         }
         outcome
     }
@@ -386,5 +390,6 @@ impl State {
     pub(super) fn forget_batch(&mut self, id: BatchId) {
         self.library.batches.remove(&id);
         self.readers.remove(&RecordId::Batch(id));
+        self.order.accepted.remove(&RecordId::Batch(id));
     }
 }

@@ -88,7 +88,7 @@ impl State {
             job.destination = Some(DestinationStatus::Pending);
             editor.touch(job);
         }
-        self.begin_deliver(render);
+        self.queue_delivery(render);
         self.touch_batches_of(render);
         Outcome::Accepted
     }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::{Deletion, State};
-use crate::command::{InputReplacement, Outcome, Rejection};
+use crate::command::{InputReplacement, Outcome, RecordId, Rejection};
 use crate::model::{BatchId, DestinationStatus, JobId, Level, NewBatch, ObjectKey};
 
 /// Replaces an error's message, which may quote a cell.
@@ -93,6 +93,7 @@ impl State {
         let outcome = self.create_batch(new, erased);
         if outcome == Outcome::Accepted && !is_repeated && self.level >= Level::READERS {
             self.inherit_links(id, *source);
+            self.inherit_age(RecordId::Batch(id), RecordId::Batch(*source));
         }
         if outcome == Outcome::Accepted && !is_repeated && self.level >= Level::REDELIVERY {
             for (_, render) in inherited {

@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use super::delivery_order::Turn;
 use super::fail::MAX_FAILURES;
 use super::losses::FATAL_LOSSES;
 use super::reopen::MAX_REOPENS;
 use super::{HISTORY_LEN, Index, Job, State, Task, TaskPhase};
 use crate::command::RecordId;
 use crate::model::{
-    AssetStatus, Boot, DeliveryStatus, Epoch, Generation, JobKind, JobStatus, Level, TaskKind,
-    WorkspaceStatus,
+    AssetStatus, Boot, DeliveryStatus, DestinationStatus, Epoch, Generation, JobKind, JobStatus,
+    Level, TaskKind, WorkspaceStatus,
 };
 
 /// A state that no history leads to.
@@ -135,8 +136,49 @@ pub(super) fn check_records(state: &State) -> Result<(), Violation> {
     }
     check_assets(state)?;
     check_deliveries(state)?;
+    check_delivery_order(state)?;
     check_tenants(state)?;
     check_batches(state)
+}
+
+fn check_delivery_order(state: &State) -> Result<(), Violation> {
+    let order = &state.order;
+    let renders = state.jobs.values().filter(|job| job.has_destination());
+    let batches = state.library.batches.keys().copied().map(RecordId::Batch);
+    let dated = renders.map(|job| RecordId::Job(job.id)).chain(batches);
+    let dated = dated.filter(|_| state.level >= Level::DELIVERY_ORDER);
+    require(
+        dated.eq(order.accepted.keys().copied()),
+        "exactly batches and renders with a destination have an age, from level 26 on",
+        &"ages",
+    )?;
+    for id in order.renders.keys() {
+        let job = state.jobs.get(id);
+        require(job.is_some(), "a render with a key exists", id)?;
+        let is_pending = job.is_some_and(|job| {
+            job.status == JobStatus::Completed
+                && job.destination == Some(DestinationStatus::Pending)
+        });
+        let is_queued = state.has_turn(*id, Turn::Waiting) || state.has_turn(*id, Turn::Running);
+        require(
+            is_queued || !is_pending || state.key_of(*id).is_none(),
+            "a pending delivery with a key is queued",
+            id,
+        )?;
+    }
+    for &(key, turn, _, id) in &order.queue {
+        let is_its_transfer = |job: &std::sync::Arc<Job>| job.kind == JobKind::Deliver(id);
+        let is_served = match turn {
+            Turn::Running => state.jobs.values().any(is_its_transfer),
+            Turn::Waiting => matches!(state.last_in_queue(key), Some((Turn::Running, ..))),
+        };
+        require(
+            is_served && state.has_turn(id, turn),
+            "a queued delivery runs, or waits for one that does",
+            &id,
+        )?;
+    }
+    Ok(())
 }
 
 fn check_tenants(state: &State) -> Result<(), Violation> {

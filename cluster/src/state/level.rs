@@ -31,6 +31,9 @@ impl State {
                 }
             }
         }
+        if previous < Level::DELIVERY_ORDER && self.level >= Level::DELIVERY_ORDER {
+            self.date_records();
+        }
         Outcome::Accepted
     }
 }

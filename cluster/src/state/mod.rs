@@ -11,6 +11,7 @@ mod cancel;
 mod complete;
 mod deletions;
 mod deliveries;
+mod delivery_order;
 mod destinations;
 mod endpoints;
 mod erasure;
@@ -81,6 +82,7 @@ pub(crate) use upgrade::{decode_from, encode_into};
 pub use usage::{CPU_MILLIS, UsageRow};
 
 use acts::Acts;
+use delivery_order::DeliveryOrder;
 use index::Index;
 use journal::Journal;
 pub use journal::{AttemptEnd, JobEvent};
@@ -177,6 +179,9 @@ pub struct State {
     /// The work whose sources are files of earlier renders. Snapshots append it from level 25 on.
     #[serde(skip)]
     pub(crate) readers: OrdMap<RecordId, Links>,
+    /// The order of deliveries to destinations. Snapshots append it from level 26 on.
+    #[serde(skip)]
+    pub(crate) order: DeliveryOrder,
     /// Recent events, for observers.
     #[serde(skip)]
     pub(crate) journal: Journal,
@@ -340,6 +345,8 @@ impl State {
             } => self.retry_batch(new, &source, &erased),
             Command::Redeliver { job, workspace } => self.redeliver(job, &workspace),
             Command::CreateReader(new, renders) => self.create_reader(new, renders),
+            Command::AdmitKeyed(render) => self.admit_keyed(*render),
+            Command::AdoptRenders(adoptions) => self.adopt_all(&adoptions),
         };
         if let (Some(act), Outcome::Accepted) = (act, &outcome) {
             self.note_act(act);

@@ -1,6 +1,7 @@
 //! Retention of jobs and their idempotency rows: what is old enough goes, by log time alone.
 
 use super::State;
+use super::delivery_order::Turn;
 use crate::command::{Outcome, RecordId, Retention};
 use crate::model::{JobId, LogTime};
 
@@ -16,9 +17,13 @@ impl State {
 
     pub(super) fn sweep(&mut self, idempotency_before: LogTime, jobs_before: LogTime) -> Outcome {
         for (_, id) in self.finished_within(LogTime(0)..jobs_before) {
-            self.forget_job(id);
+            // Its key is passed on only when the delivery ends.
+            if !self.has_turn(id, Turn::Running) {
+                self.forget_job(id);
+            }
         }
         self.sweep_batches(jobs_before);
+        self.sweep_delivered_keys();
         let keys = self.index.job_keys.by_age();
         for (_, key) in keys.take_while(|(at, _)| *at < idempotency_before) {
             self.idempotency.remove(key);
@@ -35,6 +40,7 @@ impl State {
         self.active.remove(&id);
         self.setbacks.remove(&id);
         self.readers.remove(&RecordId::Job(id));
+        self.forget_delivery(id);
         self.deletions.purged.remove(&id);
         self.erased.remove(&id);
         self.library.origins.remove(&id);

@@ -78,7 +78,7 @@ impl State {
             self.count_render(id, Day::of(self.now));
         }
         if wants_delivery {
-            self.begin_deliver(id);
+            self.queue_delivery(id);
         }
     }
 

@@ -12,8 +12,8 @@ pub const ARRIVED_KEPT_MILLIS: u64 = 10 * 60 * 1000;
 impl State {
     /// Bytes that `workspace` keeps in the store: its uploads and imports, those that are still
     /// to arrive by their declared length, those that failed until what arrived is removed; its
-    /// projects and batches; its requests, until they are purged; and the files of its renders. Those of renders that
-    /// ended before `artifacts_before` are not kept any more and do not count.
+    /// projects and batches; its requests, until they are purged; and the files of its renders. Those whose
+    /// retention started before `artifacts_before` are not kept any more and do not count.
     pub fn stored_bytes(&self, workspace: &str, artifacts_before: LogTime) -> u64 {
         let own = self.index.workspaces.get(workspace);
         own.map_or(0, |own| self.stored(own, artifacts_before))
@@ -52,7 +52,7 @@ impl State {
         // Outputs count one by one in the hour of the cutoff, and by their totals in later hours.
         let hour = artifacts_before.0 / HOUR;
         let first_hour = own
-            .finished_jobs
+            .outputs
             .range((artifacts_before, 0_u64, JobId(0))..)
             .take_while(|(at, ..)| at.0 / HOUR == hour)
             .map(|(_, bytes, _)| u128::from(*bytes));

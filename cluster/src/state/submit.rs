@@ -5,7 +5,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use super::{Job, JobEvent, State, Task, TaskPhase};
-use crate::command::{Outcome, Rejection};
+use crate::command::{Outcome, RecordId, Rejection};
 use crate::model::{
     Admission, AssetStatus, AssetUse, DestinationStatus, JobError, JobKind, JobStatus, Label,
     Level, LogTime, NewRender, TaskKind,
@@ -90,6 +90,9 @@ impl State {
         };
         if job.waits_on.is_empty() {
             job.open_first_task();
+        }
+        if job.has_destination() {
+            self.note_accepted(RecordId::Job(id));
         }
         self.note_job(id);
         self.jobs.insert(id, Arc::new(job));

@@ -4,6 +4,7 @@ mod access;
 mod assets;
 mod deleting;
 mod delivering;
+mod delivery_order;
 mod destinations;
 mod ending;
 mod failing;

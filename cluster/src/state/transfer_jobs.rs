@@ -12,6 +12,15 @@ use crate::model::{
     TaskOutput,
 };
 
+/// The error of a transfer that was cancelled.
+pub(super) fn cancellation() -> JobError {
+    JobError {
+        code: "engine_error".to_owned(),
+        message: "it was cancelled".to_owned(),
+        path: None,
+    }
+}
+
 impl State {
     /// Sets up the job that takes in `asset`.
     pub(super) fn begin_ingest(&mut self, id: AssetId) {
@@ -94,7 +103,7 @@ impl State {
             }
             (Some(JobKind::Deliver(render)), Ok(TaskOutput::Delivered)) => {
                 self.forget_job(job);
-                self.settle_destination(render, None);
+                self.end_delivery(render, None);
                 Ok(())
             }
             _ => Err(Rejection::MisfitReport),
@@ -107,15 +116,11 @@ impl State {
             return;
         };
         self.forget_job(id);
-        let error = job.error.clone().unwrap_or_else(|| JobError {
-            code: "engine_error".to_owned(),
-            message: "it was cancelled".to_owned(),
-            path: None,
-        });
+        let error = job.error.clone().unwrap_or_else(cancellation);
         match job.kind {
             JobKind::Render | JobKind::Transcription | JobKind::Task(_) => {}
             JobKind::Ingest(asset) => self.settle_asset(asset, Err(error)),
-            JobKind::Deliver(render) => self.settle_destination(render, Some(error)),
+            JobKind::Deliver(render) => self.end_delivery(render, Some(error)),
         }
     }
 }

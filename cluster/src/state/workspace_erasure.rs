@@ -63,6 +63,7 @@ impl State {
             | Command::AdmitTask(new, _) => &new.admission.submission.workspace,
             Command::CreateAsset(asset) => &asset.workspace,
             Command::CreateReader(new, _) => new.record().1,
+            Command::AdmitKeyed(render) => &render.new.admission.submission.workspace,
             Command::PutProject(version) => &version.workspace,
             Command::CreateBatch(batch) | Command::RetryBatch { new: batch, .. } => {
                 &batch.workspace

@@ -3,8 +3,32 @@
 #[path = "level_25.rs"]
 mod level_25;
 
-use cluster::command::Command;
-use cluster::model::JobId;
+use cluster::command::{Adoption, Command, KeyedRender};
+use cluster::model::{Digest, JobId};
+
+/// Adds the commands of level 26, with the first row of a batch in `all`.
+pub(crate) fn with_keys(mut all: Vec<(&str, Command)>) -> Vec<(&str, Command)> {
+    let key = Digest([26; 32]);
+    let keyed = all.iter().find_map(|(_, command)| match command {
+        Command::AdmitFrom(new, origin) => Some(KeyedRender {
+            new: new.clone(),
+            origin: Some(*origin),
+            renders: [JobId(7)].into(),
+            key,
+            original: Some(JobId(8)),
+        }),
+        _ => None,
+    });
+    let keyed = Box::new(keyed.expect("a row"));
+    let adoption = Adoption {
+        render: JobId(7),
+        key: Some(key),
+        is_expired: true,
+    };
+    all.push(("admit_keyed", Command::AdmitKeyed(keyed)));
+    all.push(("adopt_renders", Command::AdoptRenders(vec![adoption])));
+    all
+}
 
 /// Adds the first command of each kind that can be a reader once more, as one.
 pub(crate) fn with_readers(mut all: Vec<(&str, Command)>) -> Vec<(&str, Command)> {
@@ -78,5 +102,7 @@ pub(crate) fn name(command: &Command) -> &'static str {
         Command::RetryBatch { .. } => "retry_batch",
         Command::Redeliver { .. } => "redeliver",
         Command::CreateReader(..) => "create_reader",
+        Command::AdmitKeyed(_) => "admit_keyed",
+        Command::AdoptRenders(_) => "adopt_renders",
     }
 }

@@ -7,12 +7,12 @@ mod actions;
 mod level_10;
 #[path = "level_15.rs"]
 mod level_15;
-#[path = "level_25.rs"]
-mod level_25;
 #[path = "outputs.rs"]
 mod outputs;
 #[path = "tenants.rs"]
 mod tenants;
+#[path = "wrappers.rs"]
+mod wrappers;
 
 use actions::{Action, any_action};
 use cluster::State;
@@ -197,9 +197,7 @@ impl Step {
                 jobs_before: LogTime(u64::from(self.pick[1]) * 100),
             },
         };
-        let is_read = |_: &JobId| state.level >= Level::READERS && self.later % 2 == 0;
-        let renders = state.jobs.keys().copied().take(3).filter(is_read);
-        let (_, command) = level_25::reading(command, renders.collect());
+        let command = self.wrap(state, command);
         let ran = RanTime(state.ran.0.saturating_add_signed(i64::from(self.later)));
         let ran = (state.level > Level(0)).then_some(ran);
         Stamped { at, ran, command }

@@ -1,6 +1,6 @@
 //! Compares every indexed list and total with a plain scan of the records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::State;
 use cluster::command::Trim;
@@ -29,7 +29,9 @@ pub(crate) fn compare(state: &State) {
             other_lists(state, range);
         }
     }
-    let ends = state.jobs.values().filter_map(|job| job.finished_at);
+    let jobs = state.jobs.values();
+    let ends = jobs.flat_map(|job| [job.finished_at, state.retained_from(job)]);
+    let ends = BTreeSet::from_iter(ends.flatten()).into_iter();
     let cutoffs = ends.flat_map(|at| [at, at.plus_millis(1)]);
     for time in cutoffs.chain([LogTime(0), state.now, LogTime(u64::MAX)]) {
         bytes(state, time);
@@ -223,7 +225,11 @@ fn ages(state: &State, time: LogTime) {
             .values()
             .filter_map(|job| Some((job.finished_at?, job.id)));
         let scanned = sorted(ends.filter(|(at, _)| times.contains(at)));
-        same(state.finished_within(times), scanned);
+        same(state.finished_within(times.clone()), scanned);
+        let outputs = state.jobs.values().filter(|job| job.artifact.is_some());
+        let starts = outputs.filter_map(|job| Some((state.retained_from(job)?, job.id)));
+        let scanned = sorted(starts.filter(|(at, _)| times.contains(at)));
+        same(state.outputs_within(times), scanned);
     }
     let batches = state
         .library
@@ -300,7 +306,7 @@ fn bytes(state: &State, artifacts_before: LogTime) {
     }
     for job in state.jobs.values() {
         if let Some(artifact) = &job.artifact
-            && job.finished_at.is_none_or(|at| at >= artifacts_before)
+            && state.retained_from(job) >= Some(artifacts_before)
             && !state.is_purged(job.id)
         {
             let thumbnail = artifact.thumbnail.as_ref().map_or(0, |object| object.size);

@@ -65,11 +65,8 @@ impl Inventory {
                     .is_some_and(|output| self.lacks(&output.object.key))
                 && !state.is_purged(job.id)
                 && !state.workspace_status(&job.workspace).is_closed()
-                && !is_expired(
-                    job.finished_at,
-                    retention.artifacts.min(retention.jobs),
-                    now,
-                )
+                && !is_expired(state.retained_from(job), retention.artifacts, now)
+                && !is_expired(job.finished_at, retention.jobs, now)
         });
         lost.map(|job| job.id).collect()
     }

@@ -349,6 +349,7 @@ export type RenderDestination = {
   error?: RenderError | null;
   key: string;
   status: string;
+  superseded_by?: string | null;
   type: string;
 };
 export type RenderError = { code: string; details: ErrorDetail[]; message: string };

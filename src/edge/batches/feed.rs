@@ -20,16 +20,18 @@ use super::inputs::Reader;
 use crate::access::check_plans;
 use crate::context::Edge;
 use crate::error::{ApiError, Code};
-use crate::renders::admit;
+use crate::renders::{admit, adopt_renders};
 use crate::telemetry::metrics;
 
 /// The pause after a row was not admitted, and the longest wait for a change.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// The leader's part of admission, until `stop` is cancelled: feeds batches, and checks plans against a strict quota.
+/// The leader's part of admission, until `stop` is cancelled: feeds batches, checks plans against a strict quota, and
+/// adopts the destinations of earlier renders.
 pub async fn feed_batches(edge: Edge, stop: CancellationToken) {
     let checks = stop.run_until_cancelled(check_plans(&edge));
-    futures::future::join(feed(&edge, &stop), checks).await;
+    let adoptions = stop.run_until_cancelled(Box::pin(adopt_renders(&edge)));
+    futures::future::join3(feed(&edge, &stop), checks, adoptions).await;
 }
 
 async fn feed(edge: &Edge, stop: &CancellationToken) {

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use cluster::command::{Command, NewReader, Outcome, Rejection};
+use cluster::command::{Command, KeyedRender, NewReader, Outcome, Rejection};
 use cluster::model::{
-    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, LogTime, NewRender, ObjectKey,
-    Origin, Submission,
+    Admission, AssetId, AssetUse, IdempotencyRow, JobId, Label, Level, LogTime, NewRender,
+    ObjectKey, Origin, Submission,
 };
 use cluster::state::Job;
 use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
@@ -35,6 +35,7 @@ pub(crate) enum Admitted {
 /// The submission that a retry repeats.
 #[derive(Debug)]
 pub(crate) struct Original {
+    pub(crate) render: JobId,
     pub(crate) submitted_at: LogTime,
     /// The links that were valid then, or at a submission that it has repeated itself.
     pub(crate) valid_links: BTreeSet<String>,
@@ -144,13 +145,35 @@ impl Edge {
         base: String,
         task_type: Option<Label>,
     ) -> Result<Checked, ApiError> {
+        let validated = self.validate(workspace, &expanded.json);
+        self.to_checked(workspace, expanded, validated, base, task_type)
+    }
+
+    /// The same for a batch's row or a stored request.
+    pub(crate) fn check_accepted(
+        &self,
+        workspace: &str,
+        expanded: &Expanded,
+        base: String,
+    ) -> Result<Checked, ApiError> {
+        let validated = self.validate_accepted(workspace, &expanded.json);
+        self.to_checked(workspace, expanded, validated, base, None)
+    }
+
+    fn to_checked(
+        &self,
+        workspace: &str,
+        expanded: &Expanded,
+        validated: Result<Validated, Vec<Violation>>,
+        base: String,
+        task_type: Option<Label>,
+    ) -> Result<Checked, ApiError> {
         let invalid = |violations| ApiError::validation(expanded.blame(violations));
-        let validated = self.validate(workspace, &expanded.json).map_err(invalid)?;
         let Validated {
             composition,
             warnings,
             ..
-        } = validated;
+        } = validated.map_err(invalid)?;
         let violations = expanded.failures(&composition, &warnings);
         let mut warnings = [expanded.warnings(), &warnings].concat();
         composition.judge(&mut warnings);
@@ -285,12 +308,21 @@ pub(crate) async fn admit(
         admission,
         has_remote_sources,
     };
-    let new = match (origin, task_type) {
-        (Some(origin), _) => NewReader::From(render, origin),
-        (None, Some(task_type)) => NewReader::Task(render, task_type),
-        (None, None) => NewReader::Render(render),
+    // Below that level the leader adds the key later.
+    let is_ordered = edge.state().level >= Level::DELIVERY_ORDER;
+    let delivery_key = accepted.delivery_key().filter(|_| is_ordered);
+    let command = match (task_type, delivery_key, origin) {
+        (None, Some(key), _) => Command::AdmitKeyed(Box::new(KeyedRender {
+            new: render,
+            origin,
+            renders,
+            key,
+            original: original.map(|original| original.render),
+        })),
+        (_, _, Some(origin)) => NewReader::From(render, origin).reading(renders),
+        (Some(task_type), _, None) => NewReader::Task(render, task_type).reading(renders),
+        (None, None, None) => NewReader::Render(render).reading(renders),
     };
-    let command = new.reading(renders);
     match edge.propose_with(command, &[key]).await? {
         Outcome::Submitted(_) => {
             metrics::submission(Submitted::Accepted);
@@ -302,6 +334,8 @@ pub(crate) async fn admit(
         }
         Outcome::Replayed(job) => Ok(Admitted::Before(job)),
         Outcome::Rejected(Rejection::IdempotencyConflict) => Err(conflict()),
+        // The original of a retry has just expired.
+        Outcome::Rejected(Rejection::UnknownJob) => Err(ApiError::not_found("job")),
         Outcome::Rejected(Rejection::RowNotOpen) => {
             Err(ApiError::new(Code::InvalidState, "The batch has moved on."))
         }

@@ -1,6 +1,7 @@
 //! `/v1/renders`: submit, read, follow, list, cancel, download, purge. One operation a file.
 
 mod admit;
+mod adopt;
 mod as_of;
 mod cancel;
 mod download;
@@ -13,6 +14,7 @@ mod redeliver;
 mod submit;
 
 pub(super) use admit::{Checked, admit};
+pub(super) use adopt::adopt_renders;
 pub(super) use as_of::as_of;
 pub(super) use cancel::{__path_cancel, cancel, end};
 pub(super) use download::{

@@ -32,7 +32,7 @@ const LAST_BACKUP: &str = "framelane_last_backup_timestamp_seconds";
 const STORE_MISMATCH: &str = "framelane_store_mismatch";
 
 /// The background loops over stored items.
-const LOOPS: [&str; 15] = [
+const LOOPS: [&str; 16] = [
     "retention",
     "deletions",
     "erasure",
@@ -44,6 +44,7 @@ const LOOPS: [&str; 15] = [
     "resealing",
     "batch_feed",
     "plan_check",
+    "adoption",
     "deliveries",
     "node_cache",
     "acts",

@@ -19,8 +19,20 @@ impl State {
         let Range { start, end } = times;
         let workspaces = self.index.workspaces.values();
         let mut jobs: Vec<_> = workspaces
+            .flat_map(|own| own.finished_jobs.range((start, JobId(0))..(end, JobId(0))))
+            .copied()
+            .collect();
+        jobs.sort_unstable();
+        jobs
+    }
+
+    /// The same for the outputs whose [retention starts](Self::retained_from) within `times`.
+    pub fn outputs_within(&self, times: Range<LogTime>) -> Vec<(LogTime, JobId)> {
+        let Range { start, end } = times;
+        let workspaces = self.index.workspaces.values();
+        let mut jobs: Vec<_> = workspaces
             .flat_map(|own| {
-                own.finished_jobs
+                own.outputs
                     .range((start, 0_u64, JobId(0))..(end, 0_u64, JobId(0)))
             })
             .map(|(at, _, id)| (*at, *id))

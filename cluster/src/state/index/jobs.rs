@@ -25,6 +25,9 @@ pub(super) struct JobEntry {
     status: JobStatus,
     project: Option<ProjectId>,
     finished_at: Option<LogTime>,
+    /// `None` without an output.
+    retained_from: Option<LogTime>,
+    is_unadopted: bool,
     is_purged: bool,
     is_undelivered: bool,
     request_bytes: u64,
@@ -51,6 +54,8 @@ impl JobEntry {
             status: job.status,
             project: state.project_of(job.id),
             finished_at: job.finished_at,
+            retained_from: job.artifact.as_ref().and(state.retained_from(job)),
+            is_unadopted: job.has_destination() && !state.order.renders.contains_key(&job.id),
             is_purged,
             is_undelivered: job.is_undelivered(),
             request_bytes: job.request.size,
@@ -64,13 +69,19 @@ impl Index {
         let events = (job.id, EventId(0))..=(job.id, EventId(u128::MAX));
         let bodies = self.event_bodies.range(events).count();
         let summaries = bodies + usize::from(job.is_purged);
+        if job.is_unadopted {
+            change.member(&mut self.unadopted, job.id);
+        }
         edit(&mut self.workspaces, &job.workspace, |own| {
             change.member_at(&mut own.jobs, &(job.class, job.status), job.id.0);
             if let Some(project) = job.project {
                 change.member_at(&mut own.project_jobs, &(project, job.status), job.id.0);
             }
             if let Some(at) = job.finished_at {
-                change.member(&mut own.finished_jobs, (at, job.output_bytes, job.id));
+                change.member(&mut own.finished_jobs, (at, job.id));
+            }
+            if let Some(at) = job.retained_from {
+                change.member(&mut own.outputs, (at, job.output_bytes, job.id));
                 change.total_at(&mut own.output_bytes, &(at.0 / HOUR), job.output_bytes);
             }
             change.total(&mut own.purged_jobs, u64::from(job.is_purged));

@@ -24,10 +24,12 @@ pub use self::records::{AssetGroup, DeliveryGroup};
 use self::change::{Change, changes};
 use self::jobs::JobEntry;
 use self::keys::KeyIndex;
+use super::delivery_order::Accepted;
 use super::{RenderBatch, State};
+use crate::command::RecordId;
 use crate::model::{
-    Asset, AssetId, BatchId, Delivery, DeliveryId, EndpointId, EventId, JobId, JobStatus, LogTime,
-    Project, ProjectId,
+    Asset, AssetId, BatchId, Delivery, DeliveryId, Digest, EndpointId, EventId, JobId, JobStatus,
+    LogTime, Project, ProjectId,
 };
 
 /// The period of [`Workspace::output_bytes`], in milliseconds.
@@ -51,6 +53,12 @@ pub(crate) struct Index {
     upload_deadlines: OrdSet<(LogTime, AssetId)>,
     pub(super) job_keys: KeyIndex<JobId>,
     pub(super) asset_keys: KeyIndex<AssetId>,
+    /// Renders with a destination whose key is not known yet.
+    pub(super) unadopted: OrdSet<JobId>,
+    /// Batches and renders with a destination, oldest first.
+    pub(super) accepted: OrdSet<(Accepted, RecordId)>,
+    /// The keys of destinations, by the age of their files.
+    pub(super) delivered_keys: OrdSet<(Accepted, Digest)>,
     indexed: Indexed,
     /// The jobs that the current command may have changed, as they are indexed; empty between commands.
     noted_jobs: BTreeMap<JobId, Option<JobEntry>>,
@@ -63,6 +71,8 @@ struct Indexed {
     deliveries: OrdMap<DeliveryId, Arc<Delivery>>,
     batches: OrdMap<BatchId, Arc<RenderBatch>>,
     projects: OrdMap<ProjectId, Arc<Project>>,
+    accepted: OrdMap<RecordId, Accepted>,
+    delivered: OrdMap<Digest, (Accepted, JobId)>,
 }
 
 /// The indexes and totals of a workspace that has any record.
@@ -70,8 +80,10 @@ struct Indexed {
 pub(super) struct Workspace {
     pub(super) jobs: Groups<(JobClass, JobStatus)>,
     project_jobs: Groups<(ProjectId, JobStatus)>,
-    /// The finish time, output bytes and ID of each finished job.
-    pub(super) finished_jobs: OrdSet<(LogTime, u64, JobId)>,
+    /// The finish time and ID of each finished job.
+    finished_jobs: OrdSet<(LogTime, JobId)>,
+    /// The start of its retention, the bytes and the job of each output.
+    pub(super) outputs: OrdSet<(LogTime, u64, JobId)>,
     purged_jobs: u128,
     /// Completed renders whose delivery to a destination is pending or has failed.
     pub(super) undelivered: OrdSet<JobId>,
@@ -82,7 +94,7 @@ pub(super) struct Workspace {
     settled_deliveries: OrdSet<(LogTime, DeliveryId)>,
     /// The start of each delivery's latest attempt.
     last_attempts: OrdMap<EndpointId, OrdSet<(LogTime, DeliveryId)>>,
-    /// Outputs and thumbnails, by the hour in which their jobs finished.
+    /// Outputs and thumbnails, by the hour in which their retention starts.
     pub(super) output_bytes: OrdMap<u64, u128>,
     /// What had arrived of failed assets, by the time of the failure.
     pub(super) failed_bytes: OrdMap<LogTime, u128>,
@@ -122,6 +134,8 @@ impl Index {
             deliveries: state.deliveries.clone(),
             batches: state.library.batches.clone(),
             projects: state.library.projects.clone(),
+            accepted: state.order.accepted.clone(),
+            delivered: state.order.delivered.clone(),
         };
         let old = std::mem::replace(&mut self.indexed, current);
         changes(&old.assets, &state.assets, |change, _, asset| {
@@ -141,6 +155,13 @@ impl Index {
                 self.project(change, project);
             },
         );
+        let order = &state.order;
+        changes(&old.accepted, &order.accepted, |change, record, at| {
+            change.member(&mut self.accepted, (*at, *record));
+        });
+        changes(&old.delivered, &order.delivered, |change, key, (at, _)| {
+            change.member(&mut self.delivered_keys, (*at, *key));
+        });
         self.job_keys.update(&state.idempotency);
         self.asset_keys.update(&state.asset_keys);
     }

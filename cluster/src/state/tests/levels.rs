@@ -104,7 +104,8 @@ fn a_state_is_written_as_the_previous_release_does_until_the_level_rises() {
         (&World::of_level(Level(18)).state, 12),
         (&World::of_level(Level(22)).state, 12),
         (&World::of_level(Level(24)).state, 13),
-        (&new.state, 14),
+        (&World::of_level(Level(25)).state, 14),
+        (&new.state, 15),
     ] {
         let bytes = encode(state).unwrap();
         assert_eq!(bytes[1], version);

@@ -30,8 +30,10 @@ const WITH_LEVEL: u8 = 3;
 const WITH_SETBACKS: u8 = 12;
 /// That of levels 23 and 24.
 const WITH_RENEWALS: u8 = 13;
-/// That from level 25 on.
+/// That of level 25.
 const WITH_READERS: u8 = 14;
+/// That from level 26 on.
+const WITH_ORDER: u8 = 15;
 
 /// Encodes a state for a snapshot.
 ///
@@ -77,7 +79,11 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
     if state.level < Level::READERS {
         return codec::encode_version_into(&with_renewals, WITH_RENEWALS, writer);
     }
-    codec::encode_version_into(&(with_renewals, &state.readers), WITH_READERS, writer)
+    let with_readers = (with_renewals, &state.readers);
+    if state.level < Level::DELIVERY_ORDER {
+        return codec::encode_version_into(&with_readers, WITH_READERS, writer);
+    }
+    codec::encode_version_into(&(with_readers, &state.order), WITH_ORDER, writer)
 }
 
 /// Decodes a state that any build up to this one encoded, in small pieces up to the end of
@@ -98,7 +104,7 @@ pub(crate) fn decode_from(
     let mut state = match version {
         FIRST => Second::from(payload.read::<First>()?).into(),
         SECOND => payload.read::<Second>()?.into(),
-        WITH_LEVEL..=WITH_READERS => read_state(&mut payload, version)?,
+        WITH_LEVEL..=WITH_ORDER => read_state(&mut payload, version)?,
         _ => return Err(CodecError::UnknownVersion(version)),
     };
     payload.finish()?;
@@ -128,6 +134,7 @@ fn read_state(payload: &mut Payload<'_, impl Read>, version: u8) -> Result<State
                 state.has_former_key = payload.read()?;
             }
             WITH_READERS => state.readers = payload.read()?,
+            WITH_ORDER => state.order = payload.read()?,
             _ => return Err(CodecError::UnknownVersion(version)),
         }
     }

@@ -69,7 +69,7 @@ impl EndedRenders {
         deletion_overdue(self.files.name(), Duration::ZERO);
     }
 
-    /// Cleans the renders that ended before `due` and were not cleaned yet.
+    /// Cleans the renders that ended before `due` and were not cleaned yet. For its output, a render ends with its delivery.
     pub(super) async fn clean(
         &mut self,
         store: &dyn ObjectStore,
@@ -83,8 +83,11 @@ impl EndedRenders {
         };
         // Beside a store that is older than the log, the mark can be later than all that ended.
         let from = from.min(state.now);
-        self.pending
-            .extend(state.finished_within(from..due.max(from)));
+        let times = from..due.max(from);
+        self.pending.extend(match self.files {
+            Files::Working => state.finished_within(times),
+            Files::Finished => state.outputs_within(times),
+        });
         if hold.is_none() {
             self.pending.append(&mut self.held);
         }
@@ -224,10 +227,13 @@ fn artifact_keys(job: &Job) -> impl Iterator<Item = ObjectKey> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use cluster::command::Command;
-    use cluster::model::{Artifact, Epoch, FrameRate, TaskKind};
+    use cluster::command::{Command, KeyedRender};
+    use cluster::model::{
+        Admission, Artifact, Digest, Epoch, FrameRange, FrameRate, NewRender, PlanFacts, TaskKind,
+        TaskOutput,
+    };
 
-    use super::super::tests::{apply_at, submission};
+    use super::super::tests::{apply, apply_at, done, object, submission, world};
     use super::*;
     use crate::store::LocalStore;
 
@@ -300,6 +306,75 @@ mod tests {
             files.remove(&sweep, &store, &state, vec![id], None).await;
             assert_eq!(store.list(keys::JOBS).await.unwrap().len(), remaining);
         }
+    }
+
+    #[tokio::test]
+    async fn an_output_that_was_undelivered_when_others_expired_is_deleted_after_its_delivery() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = LocalStore::open(directory.path()).unwrap();
+        let mut state = world();
+        let id = JobId(1);
+        let admission = Admission {
+            submission: submission(id, "w"),
+            assets: Vec::new(),
+            webhook_url: None,
+            has_destination: true,
+        };
+        let render = KeyedRender {
+            new: NewRender {
+                admission,
+                has_remote_sources: false,
+            },
+            origin: None,
+            renders: BTreeSet::new(),
+            key: Digest([1; 32]),
+            original: None,
+        };
+        apply(&mut state, Command::AdmitKeyed(Box::new(render)));
+        let rate = FrameRate::new(30, 1).unwrap();
+        let plan = TaskOutput::Plan {
+            object: object(1),
+            facts: PlanFacts {
+                frames: 1,
+                rate,
+                segments: vec![FrameRange::new(0, 1).unwrap()],
+                has_audio: false,
+            },
+        };
+        done(&mut state, id, TaskKind::Prepare, plan);
+        let segment = TaskOutput::Segment {
+            object: object(1),
+            from_cache: false,
+        };
+        done(&mut state, id, TaskKind::Segment(0), segment);
+        let key = keys::attempt(id, TaskKind::Join, Epoch(1), "mp4");
+        let artifact = Artifact {
+            object: store.put(key.clone(), "x".into()).await.unwrap(),
+            filename: String::new(),
+            content_type: String::new(),
+            width: 2,
+            height: 2,
+            frames: 1,
+            rate,
+            thumbnail: None,
+            join_millis: 0,
+        };
+        let joined = TaskOutput::Artifact(artifact);
+        done(&mut state, id, TaskKind::Join, joined);
+
+        let mut renders = EndedRenders::new(Files::Finished);
+        let mut remains = async |state: &State, due: u64| {
+            let due = LogTime(due);
+            renders.clean(&store, state, due, None).await.unwrap();
+            store.head(&key).await.unwrap().is_some()
+        };
+        apply_at(&mut state, 9 * DAY, Command::ExpireUploads);
+        assert!(remains(&state, 8 * DAY).await);
+        let transfer = *state.active.keys().next().unwrap();
+        let delivered = TaskOutput::Delivered;
+        done(&mut state, transfer, TaskKind::Deliver, delivered);
+        assert!(remains(&state, 9 * DAY).await);
+        assert!(!remains(&state, 9 * DAY + 1).await);
     }
 
     #[tokio::test(start_paused = true)]
