@@ -5,6 +5,7 @@
 
 pub(crate) mod book;
 mod costs;
+mod fence;
 mod register;
 pub(crate) mod slots;
 mod standing;
@@ -22,6 +23,7 @@ use tokio::sync::Notify;
 use tokio::task::{AbortHandle, JoinSet};
 
 use self::book::Book;
+use self::fence::Fence;
 use self::register::Registered;
 use self::slots::{RunId, SlotClass, SlotIndex, SlotState};
 use crate::config::{Timings, WorkerCommand};
@@ -45,6 +47,8 @@ pub(crate) enum NodeMsg {
     Slot(SlotIndex, SlotEvent),
     /// A run's bytes were moved, or cannot be.
     Transferred(RunId, Result<Transferred, Failure>),
+    /// A delivery was stopped, because its lease may have expired.
+    Fenced(TaskRef, Epoch),
     /// The cache has this output of a run, or not.
     LookedUp(RunId, (TaskRef, Epoch), Option<TaskOutput>),
     /// A run's sources have to be downloaded.
@@ -88,6 +92,7 @@ pub(crate) struct NodeActorState {
     args: NodeArgs,
     book: Book,
     costs: costs::Costs,
+    fence: Fence,
     slots: Vec<SlotHandle>,
     system: Option<SlotSystem>,
     tasks: JoinSet<()>,
@@ -168,6 +173,7 @@ impl Actor for NodeActor {
             mailbox: Mailbox::default(),
             book,
             costs: costs::Costs::default(),
+            fence: Fence::new(),
             args,
             slots,
             system: Some(system),
@@ -209,6 +215,7 @@ impl Actor for NodeActor {
                 state.book.slot(slot, event, now)
             }
             NodeMsg::Transferred(run, result) => state.book.transferred(run, result, now),
+            NodeMsg::Fenced(task, epoch) => state.book.fenced((task, epoch)),
             NodeMsg::LookedUp(run, lease, hit) => state.book.looked_up(run, lease, hit, now),
             NodeMsg::Downloading(run) => state.book.downloading(run),
             NodeMsg::Downloaded(run, result) => state.book.downloaded(run, result),
@@ -296,6 +303,7 @@ impl NodeActorState {
         match reply {
             Ok(reply) => {
                 self.polls.last_answer = Some(now);
+                self.fence.renew(sent.into(), self.args.timings.lease);
                 // One that was parked to the end, or brought news, is followed by the next
                 // at once; else the interval is kept (see `tick`).
                 let was_parked = now.saturating_duration_since(sent) >= interval / 2;

@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::model::{Cause, Failure, TaskOutput, longest_transfer};
+use cluster::model::{Cause, Failure, TaskKind, TaskOutput, longest_transfer};
 use futures::FutureExt as _;
 use ractor::ActorRef;
 
@@ -23,10 +23,19 @@ impl NodeActorState {
                 assignment,
                 moved,
             } => {
-                let transfer = self.args.host.transfer(*assignment, moved);
+                let task = assignment.granted.task;
+                let epoch = assignment.granted.epoch;
+                let fence = self.fence.clone();
+                let transfer = caught(self.args.host.transfer(*assignment, moved));
                 self.spawn(run, async move {
-                    let result = caught(transfer).await;
-                    let _ = myself.cast(NodeMsg::Transferred(run, result));
+                    let result = match task.kind {
+                        TaskKind::Deliver => fence.guard(transfer).await,
+                        _ => Some(transfer.await),
+                    };
+                    let _ = myself.cast(match result {
+                        Some(result) => NodeMsg::Transferred(run, result),
+                        None => NodeMsg::Fenced(task, epoch),
+                    });
                 });
             }
             Effect::Stage {

@@ -1,14 +1,15 @@
-//! Transfers that never end do not delay other jobs.
+//! Transfers that never end do not delay other jobs, and a delivery does not outlive its lease.
 
 use std::time::Duration;
 
 use cluster::command::{Command, Outcome};
 use cluster::model::{Admission, AssetId, JobId, JobStatus, NewRender, TaskKind};
 
-use actors::ports::Coordinator as _;
+use actors::Timings;
+use actors::ports::{Coordinator as _, Leadership};
 use actors::testkit::{SILENT_RECEIVER, new_import, submission};
 
-use crate::support::{PATIENCE, Tree};
+use crate::support::{PATIENCE, Tree, timings};
 
 fn fetched_render(tree: &Tree, id: u128, workspace: &str) -> JobId {
     let job = JobId(id);
@@ -140,5 +141,31 @@ async fn silent_receivers_and_slow_sources_do_not_delay_a_drain() {
         (ingest.live.len(), ingest.failures, ingest.losses),
         (0, 0, 0)
     );
+    tree.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_delivery_stops_while_no_leader_renews_its_lease() {
+    let timings = Timings {
+        lease: Duration::from_secs(3),
+        ..timings()
+    };
+    let tree = Tree::with_timings(1, 1, 5, timings).await;
+    let delivery = JobId(1 ^ (1 << 79));
+    tree.host.hang(delivery);
+    tree.coordinator.apply(Command::Admit(Admission {
+        submission: submission(JobId(1)),
+        assets: Vec::new(),
+        webhook_url: None,
+        has_destination: true,
+    }));
+    let is_writing = |tree: &Tree| tree.host.transferring() == 1;
+    tree.until("it writes", is_writing).await;
+    tree.coordinator.set_leadership(Leadership::Other);
+    tree.until("it has stopped", |tree| !is_writing(tree)).await;
+    let leader = Leadership::Leader { term: 2 };
+    tree.coordinator.set_leadership(leader);
+    tree.until("it writes again", is_writing).await;
+    assert_eq!(tree.job(delivery).tasks[&TaskKind::Deliver].failures, 0);
     tree.stop().await;
 }

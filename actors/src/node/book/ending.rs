@@ -89,6 +89,11 @@ impl Book {
         self.stop_without_blame(|_| true)
     }
 
+    /// Hands back a delivery that was stopped because the leader did not respond.
+    pub(crate) fn fenced(&mut self, lease: (TaskRef, Epoch)) -> Vec<Effect> {
+        self.stop_without_blame(|run| run.pieces.iter().any(|piece| piece.lease() == lease))
+    }
+
     fn stop_without_blame(&mut self, is_meant: impl Fn(&Run) -> bool) -> Vec<Effect> {
         let waiting: Vec<_> = self
             .runs
