@@ -297,3 +297,35 @@ async fn a_streamed_delivery_is_visible_only_if_its_digest_matches() {
         assert!(bench.store.get(&key("good/out")).await.unwrap() == bytes(size));
     }
 }
+
+#[tokio::test]
+async fn an_older_object_of_the_same_size_does_not_pass_for_a_delivery() {
+    let bench = Bench::s3().await;
+    let destination = Destination::open(options(bench.server()), None).unwrap();
+    let older = bytes(2 * PART + 1);
+    let object = bench.store.put(key("a/b"), older.clone().into());
+    let object = object.await.unwrap();
+    let about = framelane::store::ObjectAbout {
+        content_type: "audio/wav".to_owned(),
+        filename: None,
+    };
+    // The upload reads its last part after its first POST, and completes with the second.
+    let (started, start) = tokio::sync::oneshot::channel();
+    let (resume, resumed) = tokio::sync::oneshot::channel();
+    let last = stream::once(async move {
+        started.send(()).unwrap();
+        resumed.await.unwrap();
+        Ok(Bytes::from_static(&[0]))
+    });
+    let parts = stream::iter([Ok(Bytes::from(vec![0; 2 * PART]))]).chain(last);
+    let deny = async {
+        start.await.unwrap();
+        let denied = Trouble::Code(403, "AccessDenied");
+        bench.server().trouble("POST", denied, 1);
+        resume.send(()).unwrap();
+    };
+    let put = destination.put_stream_at("a/b", &object, parts.fuse().boxed(), &about);
+    assert!(tokio::join!(put, deny).0.is_err());
+    assert_eq!(bench.server().troubles_left(), 0);
+    assert!(bench.store.get(&key("a/b")).await.unwrap() == older);
+}

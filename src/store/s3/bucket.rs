@@ -105,6 +105,8 @@ pub(super) struct Bucket {
     pub(super) quick: Arc<AmazonS3>,
     pub(super) prefix: Path,
     pub(super) limits: S3Limits,
+    /// Whether a key can have other content of the same size from an earlier upload.
+    pub(super) reuses_keys: bool,
 }
 
 impl Bucket {
@@ -146,6 +148,7 @@ impl Bucket {
             quick,
             prefix,
             limits,
+            reuses_keys: false,
         })
     }
 

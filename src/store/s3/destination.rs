@@ -42,7 +42,10 @@ impl Destination {
                 )));
             }
         };
-        let bucket = Bucket::open(options, checksum)?;
+        let bucket = Bucket {
+            reuses_keys: true,
+            ..Bucket::open(options, checksum)?
+        };
         Ok(Self { bucket })
     }
 

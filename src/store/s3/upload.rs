@@ -130,6 +130,7 @@ impl Bucket {
             .await;
         match completed {
             Ok(_) => Ok(put),
+            Err(error) if self.reuses_keys => Err(failed(error)),
             // The answer to the first try was lost: a second finds the upload gone and the
             // object there.
             Err(error) => match self.client.head(&upload.path).await {
