@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::{Bench, Figure, Figures, Scale};
 use crate::api::Api;
+use crate::digest;
 use crate::s3::{Operation, S3Server, Trouble};
 
 /// Longest that a delivery with its retries may take.
@@ -55,6 +56,10 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
     ensure!(server.troubles_left() == 0, "the trouble was not met");
 
     server.deny(Operation::Put, "three.mp4");
+    server.deny(Operation::Put, "four.mp4");
+    let mut outdated = composition("theirs", "films/four.mp4");
+    outdated["elements"][0]["text"] = json!("outdated");
+    let outdated = api.submit(&outdated).await?;
     let render = delivered(&api, "films/three.mp4").await?;
     ensure!(status(&render) == "failed", "{}", render["output"]);
     let message = render["output"]["destination"]["error"]["message"].to_string();
@@ -80,6 +85,26 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
         "the retry has delivered another file"
     );
 
+    api.completed(&outdated, LIMIT).await?;
+    let failed = settled(&api, &outdated).await?;
+    ensure!(status(&failed) == "failed", "{}", failed["output"]);
+    server.allow("four.mp4");
+    let corrected = delivered(&api, "films/four.mp4").await?;
+    let retry = format!("/admin/v1/jobs/{outdated}/retry");
+    api.request("POST", &retry, &[], None).await?;
+    let again = settled(&api, &outdated).await?;
+    let object = digest::of_file(&directory.join("theirs/films/four.mp4"))?;
+    ensure!(
+        corrected["output"]["sha256"] == object,
+        "the retry has replaced a later render"
+    );
+    let later = &again["output"]["destination"]["superseded_by"];
+    ensure!(
+        status(&again) == "delivered" && *later == corrected["id"],
+        "{}",
+        again["output"]
+    );
+
     let unknown = api.post(&composition("nobodys", "a.mp4")).await?;
     ensure!(
         unknown.status == 422,
@@ -94,6 +119,7 @@ pub async fn check(bench: &Bench, _scale: Scale) -> Result<Figures> {
         ),
         Figure::new("refused always", "completed, destination failed"),
         Figure::new("retried by an operator", "delivered without rendering"),
+        Figure::new("retried after a correction", "superseded"),
     ])
 }
 

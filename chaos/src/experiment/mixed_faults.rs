@@ -1,15 +1,19 @@
 //! Four concurrent faults: an origin limits its rate, a batch has broken links, a node lacks an encoder, and a render
-//! exceeds its pod's memory. Only that render may fail, and only the rows with those links may still wait.
+//! exceeds its pod's memory. Only that render may fail, and only the rows with those links may still wait. Meanwhile, a
+//! workspace delivers to one key.
+
+mod one_key;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use futures::future::try_join_all;
-use rand::RngExt as _;
 use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
 
+use self::one_key::OneKey;
 use super::busy_cluster::BusyCluster;
 use super::kind::{Effect, Measured};
 use crate::client::Client;
@@ -20,6 +24,7 @@ use crate::plugins;
 const UNTIL_FAILED: &str = "until the render that kills its node had failed";
 const UNTIL_COMPLETED: &str = "until the renders of the limited origin had completed";
 const UNTIL_PASSED: &str = "until the good rows behind broken links had completed";
+const UNTIL_DELIVERED: &str = "until the deliveries to one key had ended";
 
 /// The memory of a node with all its workers. A worker's own limit is higher.
 const POD_BYTES: u64 = 1200 << 20;
@@ -57,6 +62,8 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
     let links = 0..random.random_range(1..=16);
     broken.extend(links.map(|link| row_origin.url(&format!("{BROKEN}?{link}"))));
 
+    let one_key = OneKey::new(busy, StdRng::seed_from_u64(random.random())).await?;
+    let bucket = busy.facilities.bucket.as_ref().context("no bucket")?;
     let client = &busy.stranger;
     let is_over = AtomicBool::new(false);
     let pods = try_join_all(
@@ -68,13 +75,14 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
         let ended = tokio::try_join!(
             render_photos(client, &origin),
             kill_nodes(client, killer_delay),
-            pass_broken_rows(client, &row_origin, &broken)
+            pass_broken_rows(client, &row_origin, &broken),
+            Box::pin(one_key.run(bucket))
         );
         is_over.store(true, Ordering::Relaxed);
         anyhow::Ok(ended)
     };
     let (kills, ended) = tokio::try_join!(pods, renders)?;
-    let (completed, failed, passed) = ended?;
+    let (completed, failed, passed, delivered) = ended?;
     let kills: usize = kills.into_iter().sum();
     // Its two segments can take two nodes at first.
     ensure!(
@@ -88,6 +96,7 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
         (UNTIL_COMPLETED, completed),
         (UNTIL_FAILED, failed),
         (UNTIL_PASSED, passed),
+        (UNTIL_DELIVERED, delivered),
     ])))
 }
 

@@ -41,7 +41,7 @@ pub(super) enum Surroundings {
     Proxies,
     /// Workers that may have little memory.
     SmallWorkers,
-    /// Nodes with two slots, whose workers may take more memory than their pod has.
+    /// Nodes with two slots, whose workers may take more memory than their pod has, and a destination bucket.
     Pods,
     /// A segment cache that no entry fits: every segment is looked up, and none is a hit that would lighten the load.
     CacheLookups,
@@ -103,7 +103,16 @@ impl Surroundings {
             common = common.with("RENDER__WORKER_MEMORY", &"1GiB");
         }
         if self == Self::Pods {
-            common = common.slots(2).with("RENDER__WORKER_MEMORY", &"6GiB");
+            let server = S3Server::start(&place.join("s3"), &[BUCKET]).await?;
+            common = common
+                .slots(2)
+                .with("RENDER__WORKER_MEMORY", &"6GiB")
+                .with("DESTINATIONS__FILMS__ENDPOINT", &server.endpoint)
+                .with("DESTINATIONS__FILMS__REGION", &"us-east-1")
+                .with("DESTINATIONS__FILMS__PREFIX", &"{workspace}/")
+                .variable("AWS_ACCESS_KEY_ID", &server.access_key)
+                .variable("AWS_SECRET_ACCESS_KEY", &server.secret_key);
+            facilities.bucket = Some(server);
         }
         if self == Self::LossyDisk {
             let disk = facilities.disk.insert(LossyDisk::new(place)?);
