@@ -48,9 +48,9 @@ pub(crate) use node_routes::{
     CLUSTER, COORDINATORS, CoordinatorFacts, INVENTORY, Nodes, POLL, REGISTER, STANDING, Welcome,
 };
 pub(crate) use preview_relay::{
-    DEMAND as PREVIEW_DEMAND, DRAW as PREVIEW_DRAW, DRAWN as PREVIEW_DRAWN, Drawn,
-    LIMIT as PREVIEW_LIMIT, PreviewRelay, RelayPlace, Relayed, TAKE as PREVIEW_TAKE, Taken,
-    takes_work,
+    ABANDONED as PREVIEW_ABANDONED, DEMAND as PREVIEW_DEMAND, DRAW as PREVIEW_DRAW,
+    DRAWN as PREVIEW_DRAWN, Drawn, LIMIT as PREVIEW_LIMIT, PreviewRelay, RelayPlace, Relayed,
+    TAKE as PREVIEW_TAKE, Taken, takes_work,
 };
 pub(crate) use rounds::Rounds;
 

@@ -1,6 +1,7 @@
 //! Who draws previews: this process's own node, or a render node elsewhere, which gets them from the leader.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cluster::codec;
@@ -8,7 +9,7 @@ use cluster::model::{Failure, NodeId};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use super::ClusterLog;
@@ -26,6 +27,8 @@ use crate::worker::order;
 
 /// Pause before a leader that did not answer is asked again for requests.
 const PAUSE: Duration = Duration::from_secs(1);
+/// The interval at which a node that draws for others asks which previews were abandoned.
+const ABANDONMENT_POLL: Duration = Duration::from_millis(250);
 /// Longest delay of a scrape by an unreachable leader.
 const DEMAND_TIMEOUT: Duration = Duration::from_secs(1);
 /// Largest picture that is passed on, in bytes: one message has at most 64 MiB.
@@ -202,6 +205,13 @@ impl PreviewSource {
         self.leader.take_preview(self.node).await
     }
 
+    async fn abandoned(&self, numbers: Vec<u64>) -> Vec<u64> {
+        if self.leads() {
+            return self.relay.abandoned(numbers);
+        }
+        self.leader.abandoned_previews(&numbers).await
+    }
+
     async fn answer(&self, drawn: Drawn) {
         // Whether anyone still waits makes no difference here.
         if self.leads() {
@@ -218,13 +228,53 @@ pub(crate) async fn draw_for_others(
     source: PreviewSource,
     stop: CancellationToken,
 ) {
+    let in_progress = InProgress::default();
+    tokio::select! {
+        () = take_and_draw(&own, &source, &in_progress, &stop) => {}
+        () = in_progress.abort_abandoned(&source) => {}
+    }
+}
+
+/// The tasks that draw for others, by the number of their request.
+#[derive(Default)]
+struct InProgress(Mutex<BTreeMap<u64, AbortHandle>>);
+
+impl InProgress {
+    /// Drops the previews that nobody waits for, as a hang-up drops one of this process's own. It never returns.
+    async fn abort_abandoned(&self, source: &PreviewSource) {
+        loop {
+            tokio::time::sleep(ABANDONMENT_POLL).await;
+            self.lock().retain(|_, task| !task.is_finished());
+            let numbers: Vec<u64> = self.lock().keys().copied().collect();
+            if numbers.is_empty() {
+                continue;
+            }
+            for number in source.abandoned(numbers).await {
+                if let Some(task) = self.lock().remove(&number) {
+                    task.abort();
+                }
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, AbortHandle>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn take_and_draw(
+    own: &OwnPreviews,
+    source: &PreviewSource,
+    in_progress: &InProgress,
+    stop: &CancellationToken,
+) {
     let mut drawing = JoinSet::new();
     while let Some(taken) = stop.run_until_cancelled(source.take()).await {
         while drawing.try_join_next().is_some() {}
         match taken {
             Taken::Request(number, request) => {
                 let (own, source) = (own.clone(), source.clone());
-                drawing.spawn(offload(async move {
+                let task = drawing.spawn(offload(async move {
                     let drawn = match order::decode_with_late(&request) {
                         Ok((request, late)) => own.0.draw(request, late).await,
                         Err(error) => Err(engine(&error).into()),
@@ -234,6 +284,7 @@ pub(crate) async fn draw_for_others(
                         Err(problem) => tracing::error!(problem, "failed to forward a preview"),
                     }
                 }));
+                in_progress.lock().insert(number, task);
             }
             Taken::Nothing => {}
             Taken::NotLeading => {

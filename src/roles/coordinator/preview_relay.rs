@@ -1,7 +1,8 @@
 //! Previews for servers that do not render: the leader picks a render node for each, and keeps it until that node
 //! asks. Queueing and fairness are up to the node.
 //!
-//! Render nodes have no listener, so they ask by long polling, and send the picture in a request of its own.
+//! Render nodes have no listener, so they ask by long polling, and send the picture in a request of its own. While
+//! they draw, they ask which of their previews were abandoned.
 
 mod placement;
 
@@ -33,6 +34,8 @@ pub(crate) const DRAW: &str = "/preview/draw";
 pub(crate) const TAKE: &str = "/preview/take";
 /// Takes a [`Drawn`], answers whether anyone waited for it.
 pub(crate) const DRAWN: &str = "/preview/drawn";
+/// Takes the numbers of requests, returns [`PreviewRelay::abandoned`]. Version 0.2.0 lacks this route.
+pub(crate) const ABANDONED: &str = "/preview/abandoned";
 /// Returns [`PreviewRelay::wants_node`].
 pub(crate) const DEMAND: &str = "/preview/demand";
 
@@ -130,7 +133,13 @@ impl Drop for Waiting<'_> {
 
 impl PreviewRelay {
     pub(crate) fn new(inventories: Inventories, node_wait: Duration) -> Self {
+        // Nodes may still be drawing requests of an earlier leader, whose numbers must not match new ones.
+        let requests = Requests {
+            last: rand::random::<u64>() / 2,
+            ..Requests::default()
+        };
         Self {
+            requests: Arc::new(Mutex::new(requests)),
             inventories,
             node_wait,
             ..Self::default()
@@ -217,6 +226,13 @@ impl PreviewRelay {
         open.is_some_and(|open| open.answer.send(drawn.answer).is_ok())
     }
 
+    /// Those of `numbers` for whose answers nobody waits.
+    pub(crate) fn abandoned(&self, mut numbers: Vec<u64>) -> Vec<u64> {
+        let requests = self.lock();
+        numbers.retain(|number| !requests.open.contains_key(number));
+        numbers
+    }
+
     fn next(&self, node: NodeId) -> Option<(u64, Bytes)> {
         let Requests {
             queued,
@@ -290,6 +306,7 @@ pub(crate) fn routes(place: Arc<OnceLock<RelayPlace>>) -> Router {
     Router::new()
         .route(TAKE, post(take))
         .route(DRAWN, post(drawn))
+        .route(ABANDONED, post(abandoned))
         .route_layer(require(&[Role::Render]))
         .merge(
             Router::new()
@@ -334,6 +351,13 @@ async fn drawn(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> A
     let drawn: Result<Drawn, _> = offload(async move { codec::decode(&body) }).await;
     let drawn = drawn.map_err(|error| (StatusCode::BAD_REQUEST, error.to_string()))?;
     encoded(&place.get().is_some_and(|place| place.relay.answer(drawn)))
+}
+
+async fn abandoned(State(place): State<Arc<OnceLock<RelayPlace>>>, body: Bytes) -> Answer {
+    let numbers =
+        codec::decode(&body).map_err(|error| (StatusCode::BAD_REQUEST, error.to_string()))?;
+    let abandoned = leading(&place).map(|relay| relay.abandoned(numbers));
+    encoded(&abandoned.unwrap_or_default())
 }
 
 fn encoded(answer: &impl Serialize) -> Answer {
@@ -389,6 +413,30 @@ mod tests {
         assert!(relay.wants_node(), "the node is drained");
         relay.take_while(NodeId(2), || true).await;
         assert!(!relay.wants_node());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_is_abandoned_when_its_caller_has_gone_and_under_another_leader() {
+        let new_relay = || PreviewRelay::new(Inventories::default(), Duration::ZERO);
+        let taken = async |relay: &PreviewRelay| {
+            let own = relay.clone();
+            let caller = tokio::spawn(async move { own.draw(Bytes::new()).await });
+            match relay.take_while(NodeId(1), || true).await {
+                Taken::Request(number, _) => (number, caller),
+                other => panic!("{other:?}"),
+            }
+        };
+        let relay = new_relay();
+        let (first, caller) = taken(&relay).await;
+        let (second, _waiting) = taken(&relay).await;
+        assert!(relay.abandoned(vec![first, second]).is_empty());
+        caller.abort();
+        assert!(caller.await.is_err());
+        assert_eq!(relay.abandoned(vec![first, second]), [first]);
+
+        let successor = new_relay();
+        let (own, _caller) = taken(&successor).await;
+        assert_eq!(successor.abandoned(vec![first, own]), [first]);
     }
 
     #[tokio::test(start_paused = true)]

@@ -18,8 +18,8 @@ use tokio::sync::watch;
 
 use crate::internal::Client;
 use crate::roles::coordinator::{
-    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, INVENTORY, POLL, PREVIEW_DRAWN, PREVIEW_TAKE,
-    REGISTER, STANDING, Taken, Welcome,
+    CLUSTER, COORDINATORS, CoordinatorFacts, Drawn, INVENTORY, POLL, PREVIEW_ABANDONED,
+    PREVIEW_DRAWN, PREVIEW_TAKE, REGISTER, STANDING, Taken, Welcome,
 };
 use crate::roles::processes::{ProcessReport, REPORT};
 
@@ -163,6 +163,12 @@ impl RemoteLeader {
             .shared
             .ask_current::<bool>(PREVIEW_DRAWN, drawn, PICTURE_LIMIT);
         let _ = sent.await;
+    }
+
+    /// Those of the previews with these `numbers` that nobody waits for. Without a response, none.
+    pub(crate) async fn abandoned_previews(&self, numbers: &[u64]) -> Vec<u64> {
+        let abandoned = self.shared.ask_current(PREVIEW_ABANDONED, &numbers, LIMIT);
+        abandoned.await.unwrap_or_default()
     }
 
     /// Looks for the leader at these addresses from now on.

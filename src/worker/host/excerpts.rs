@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::previews::PreviewWorker;
 use super::stage::Unfinished;
-use super::turns::Contention;
+use super::turns::Turn;
 use super::{Shared, previews};
 use crate::order::{self, Envelope, Made, Order};
 use crate::plan::Spans;
@@ -87,22 +87,17 @@ impl Wanted for WantedSpans<'_> {
         async move {
             let single = self.shared.single.get()?.upgrade()?;
             if self.reader == Reader::Preview {
-                let (_turn, contention) = single.turns.worker().await;
-                return self.look_up(&single, contention, excerpt).await;
+                let turn = single.turns.worker().await;
+                return self.look_up(&single, &turn, excerpt).await;
             }
             let deadline = Instant::now() + MAX_WAIT;
             // Renders alone never cause a fallback: a free worker is taken even after the deadline.
             let _first = single.turns.first_of_renders().await;
-            let free = async {
-                let turn = single.turns.worker().await;
-                single.worker.idle().await;
-                turn
-            };
-            let Ok((_turn, contention)) = timeout_at(deadline, free).await else {
+            let Ok(turn) = timeout_at(deadline, single.turns.worker()).await else {
                 tracing::debug!("the preview worker is busy; fetching the whole source");
                 return None;
             };
-            self.look_up(&single, contention, excerpt).await
+            self.look_up(&single, &turn, excerpt).await
         }
         .boxed()
     }
@@ -113,17 +108,18 @@ impl WantedSpans<'_> {
     async fn look_up(
         &self,
         single: &PreviewWorker,
-        contention: Contention,
+        turn: &Arc<Turn>,
         excerpt: &Path,
     ) -> Option<Vec<Range<u64>>> {
         let dirs = self.shared.scratch.fresh(single.slot, "ranges").ok()?;
-        let (file, _removed) = (dirs.input.join("excerpt"), Unfinished(Some(dirs)));
+        let file = dirs.input.join("excerpt");
+        let files = Arc::new(Unfinished(Some(dirs)));
         std::fs::hard_link(excerpt, &file).ok()?;
         let spans = self.excerpt.spans.clone();
         let order = order::encode(&Envelope::new(Order::Ranges { file, spans })).ok()?;
         let outputs = single
             .worker
-            .carry_out(order, contention, previews::LIMIT)
+            .carry_out(order, &files, turn, previews::LIMIT)
             .await;
         let outputs = outputs.inspect_err(|failure| {
             tracing::debug!(reason = failure.message, "fetching the whole source");

@@ -27,7 +27,7 @@ use crate::plan::{self, Spans, asset_of};
 use crate::scratch::RunDirs;
 use crate::store::Purpose;
 
-/// Longest that drawing may take. A frame of a long film may lie far behind a keyframe.
+/// The longest time that a preview's turns may take together. A frame of a long video may be far behind a keyframe.
 pub(super) const LIMIT: Duration = Duration::from_secs(60);
 /// How long a fetched file stands for its URL without being asked for again: clients ask for many frames in a row.
 const FRESH: Duration = Duration::from_secs(60);
@@ -41,7 +41,7 @@ struct FetchedPreview {
     workspace: String,
     ticket: Ticket,
     dirs: RunDirs,
-    _removed: Unfinished,
+    removed: Arc<Unfinished>,
 }
 
 /// Draws previews on this node, one at a time.
@@ -124,7 +124,7 @@ impl Previews {
             .and_then(|()| scratch.fresh(self.single.slot, "preview"))
             .map_err(|error| failure::of_io(&error))?;
         // Removed when this is over, however it ends.
-        let removed = Unfinished(Some(dirs.clone()));
+        let removed = Arc::new(Unfinished(Some(dirs.clone())));
         let progress = Arc::default();
         let parked = RunDirs {
             input: parked_inputs(&dirs),
@@ -178,7 +178,7 @@ impl Previews {
             workspace: request.workspace,
             ticket,
             dirs,
-            _removed: removed,
+            removed,
         })
     }
 
@@ -190,17 +190,22 @@ impl Previews {
             workspace,
             ticket,
             dirs,
-            _removed,
+            removed,
         } = fetched;
         let _first = ticket.first_in_line().await;
         let (mut file, mut digests, mut warnings) = (PathBuf::new(), Vec::new(), Vec::new());
         let (mut time_left, mut layout) = (LIMIT, None);
         let mut corrections = Vec::new();
         while order.frames_done < order.at.len() {
-            for output in self
-                .turn(&workspace, &order, late.as_ref(), &dirs, &mut time_left)
-                .await?
-            {
+            let turn = self.turn(
+                &workspace,
+                &order,
+                late.as_ref(),
+                &dirs,
+                &removed,
+                &mut time_left,
+            );
+            for output in turn.await? {
                 let Ok(Made::Preview {
                     file: latest,
                     digests: digest,
@@ -250,6 +255,7 @@ impl Previews {
         order: &PreviewOrder,
         late: Option<&LateRequest>,
         dirs: &RunDirs,
+        files: &Arc<Unfinished>,
         time_left: &mut Duration,
     ) -> Result<Vec<Vec<u8>>, Failure> {
         let order = order::encode(&Envelope {
@@ -259,13 +265,13 @@ impl Previews {
             has_partial_sources: false,
         })
         .map_err(|error| failure::engine(error.to_string()))?;
-        let (_worker, contention) = self.single.turns.worker().await;
+        let turn = self.single.turns.worker().await;
         let start = Instant::now();
         rename(&parked_inputs(dirs), &dirs.input)?;
         let outputs = self
             .single
             .worker
-            .carry_out(order, contention, *time_left)
+            .carry_out(order, files, &turn, *time_left)
             .await;
         rename(&dirs.input, &parked_inputs(dirs))?;
         *time_left = time_left.saturating_sub(start.elapsed());

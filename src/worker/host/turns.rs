@@ -4,13 +4,13 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use framelane_model::preview::{PREVIEWS_PER_NODE, PREVIEWS_PER_WORKSPACE};
-use tokio::sync::{Mutex as Queue, MutexGuard as Head};
+use tokio::sync::{Mutex as Queue, MutexGuard as Head, OwnedMutexGuard};
 
 /// Both levels of queues are FIFO, and only the head of a workspace's queue waits for the worker: a round robin.
 #[derive(Debug, Default)]
 pub(super) struct Turns {
     workspaces: Mutex<HashMap<String, Weak<Queue<()>>>>,
-    worker: Queue<()>,
+    worker: Arc<Queue<()>>,
     /// The range lookups of all renders, which take turns like one workspace.
     renders: Queue<()>,
     /// One reference for each workspace that waits for the worker, and this one.
@@ -21,9 +21,12 @@ pub(super) struct Turns {
 #[derive(Debug)]
 pub(super) struct Ticket(Arc<Queue<()>>);
 
-/// Tells whether another workspace waits for the worker.
+/// The exclusive use of the worker.
 #[derive(Debug)]
-pub(super) struct Contention(Weak<()>);
+pub(super) struct Turn {
+    _head: OwnedMutexGuard<()>,
+    waiting: Weak<()>,
+}
 
 impl Turns {
     /// `None`: the workspace's queue or the node's is full.
@@ -48,13 +51,14 @@ impl Turns {
         self.renders.lock().await
     }
 
-    /// Waits for the worker.
-    pub(super) async fn worker(&self) -> (Head<'_, ()>, Contention) {
+    /// Waits for the worker. An order in progress shares the turn, so the worker is idle when the next one starts.
+    pub(super) async fn worker(&self) -> Arc<Turn> {
         let waiting = Arc::clone(&self.waiting);
-        (
-            self.worker.lock().await,
-            Contention(Arc::downgrade(&waiting)),
-        )
+        let head = Arc::clone(&self.worker).lock_owned().await;
+        Arc::new(Turn {
+            _head: head,
+            waiting: Arc::downgrade(&waiting),
+        })
     }
 }
 
@@ -65,9 +69,10 @@ impl Ticket {
     }
 }
 
-impl Contention {
+impl Turn {
+    /// Whether another workspace waits for the worker.
     pub(super) fn is_contended(&self) -> bool {
-        self.0.strong_count() > 1
+        self.waiting.strong_count() > 1
     }
 }
 
@@ -92,11 +97,11 @@ mod tests {
     #[tokio::test]
     async fn a_waiting_workspace_gets_the_next_frame() {
         let turns = Turns::default();
-        let (drawing, contention) = turns.worker().await;
-        assert!(!contention.is_contended());
+        let drawing = turns.worker().await;
+        assert!(!drawing.is_contended());
         let mut other = pin!(turns.worker());
         assert!(poll!(&mut other).is_pending());
-        assert!(contention.is_contended());
+        assert!(drawing.is_contended());
         drop(drawing);
         assert!(turns.worker().now_or_never().is_none());
         assert!(poll!(other).is_ready());

@@ -1,5 +1,7 @@
 //! Which node draws a preview or a font, and in which order.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, bail, ensure};
 use chaos::api::list;
 use chaos::client::{Client, Keys};
@@ -9,7 +11,7 @@ use futures::future::try_join_all;
 use serde_json::json;
 use tokio::task::JoinSet;
 
-use super::{CACHE_BYTES, metric, preview, render, roles, wait_until};
+use super::{CACHE_BYTES, files, metric, preview, render, roles, wait_until};
 use crate::support::server::{Turn, node, shared_turn, turn, without_installed_fonts};
 
 const FRAMES: &str = "preview_frames_total";
@@ -92,6 +94,63 @@ async fn a_forwarded_preview_waits_for_at_most_two_frames_of_contact_sheets() ->
     let (server, renderer) = roles(shared_store(&turn)).await?;
     let (server, renderer) = tokio::try_join!(server.start(), renderer.start())?;
     check_fairness(&server, &renderer).await
+}
+
+/// A workspace hangs up during a frame that would take minutes.
+async fn check_abandonment(turn: &Turn, server: &Node, renderer: &Node) -> Result<()> {
+    let slow = format!(
+        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 9 9'><filter id='f'>\
+         <feConvolveMatrix order='100' kernelMatrix='{}'/></filter><circle r='9' filter='url(#f)'/></svg>",
+        "1 ".repeat(10_000)
+    );
+    std::fs::write(turn.bench.file("slow.svg"), slow)?;
+    let origin = turn.bench.origin().await?;
+    let images = (960..1000).map(|side| {
+        json!({"type": "image", "source_url": origin.url("slow.svg"), "duration": 1, "width": side, "height": side, "opacity": 50})
+    });
+    let slow = json!({"width": 1000, "height": 1000, "elements": Vec::from_iter(images)});
+    let keys = Keys::new(&server.api()?).await?;
+    let hasty = keys.client("hasty").await?;
+    let other = keys.client("other").await?;
+    let title = plain("Title");
+    let frame = preview(&other, &title, 0.0).await?;
+    let workers = renderer.workers()?;
+    // The worker can read a preview's sources only during its turn.
+    let is_drawing = || {
+        let files = files(&renderer.data_dir());
+        files
+            .iter()
+            .any(|file| file.to_string_lossy().contains("/in/preview-"))
+    };
+    tokio::select! {
+        response = hasty.call("POST", "/v1/preview", Some(&slow)) => bail!("not slow: {response:?}"),
+        started = wait_until("the slow frame is drawn", async || Ok(is_drawing())) => started?,
+    }
+    // It ends although no other preview waits, and long before its limit of 60 s.
+    let killed = wait_until("the worker is killed", async || {
+        Ok(workers.iter().any(|worker| !worker.is_alive()) && !is_drawing())
+    });
+    tokio::time::timeout(Duration::from_secs(40), killed).await??;
+    assert_eq!(preview(&other, &title, 0.0).await?, frame);
+    assert_eq!(metric(renderer, FRAMES).await?, 2);
+    let nodes = keys.admin().call("GET", "/admin/v1/nodes", None).await?;
+    assert_eq!(nodes.body["data"][0]["state"], "ready", "{nodes:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn an_abandoned_preview_is_killed() -> Result<()> {
+    let turn = shared_turn().await?;
+    let server = node().slots(1).start().await?;
+    check_abandonment(&turn, &server, &server).await
+}
+
+#[tokio::test]
+async fn an_abandoned_preview_is_killed_on_another_node() -> Result<()> {
+    let turn = shared_turn().await?;
+    let (server, renderer) = roles(shared_store(&turn)).await?;
+    let (server, renderer) = tokio::try_join!(server.start(), renderer.start())?;
+    check_abandonment(&turn, &server, &renderer).await
 }
 
 #[tokio::test]

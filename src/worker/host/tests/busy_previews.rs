@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use super::transfers::World;
 use crate::host::excerpts::{Excerpt, Reader, WantedSpans};
 use crate::host::previews::{LIMIT, PreviewWorker};
+use crate::host::stage::Unfinished;
 use crate::host::{Previews, sources};
 use crate::store::fetch::{FetchLimits, Fetcher, Guard, MIN_EXCERPTED, Wanted as _};
 use crate::store::source_cache::{Bounds, SourceCache};
@@ -112,9 +113,9 @@ impl Node {
 async fn a_render_reads_the_whole_source_while_a_preview_of_it_waits() {
     let node = Node::new();
     let object = node.upload().await;
-    let (_drawing, contention) = node.single.turns.worker().await;
+    let drawing = node.single.turns.worker().await;
     let render = async {
-        while !contention.is_contended() {
+        while !drawing.is_contended() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         node.read(&object, Reader::Render).await
@@ -136,8 +137,12 @@ async fn the_waits_of_concurrent_renders_do_not_add_up() {
 #[tokio::test(start_paused = true)]
 async fn a_render_does_not_wait_for_the_frame_of_an_abandoned_preview() {
     let node = Node::new();
-    let (turn, contention) = node.single.turns.worker().await;
-    let preview = node.single.worker.carry_out(Vec::new(), contention, LIMIT);
+    let turn = node.single.turns.worker().await;
+    let files = Arc::new(Unfinished(None));
+    let preview = node
+        .single
+        .worker
+        .carry_out(Vec::new(), &files, &turn, LIMIT);
     assert!(preview.now_or_never().is_none());
     drop(turn);
     assert!(timeout(SOON, node.look_up()).await.is_ok());
@@ -151,5 +156,5 @@ async fn a_render_behind_other_renders_still_gets_the_worker() {
     assert!(timeout(SOON, &mut render).await.is_err());
     drop(other);
     assert!(timeout(SOON, &mut render).await.is_err());
-    assert!(node.single.worker.idle().now_or_never().is_none());
+    assert!(node.single.turns.worker().now_or_never().is_none());
 }
