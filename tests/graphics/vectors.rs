@@ -83,6 +83,13 @@ fn an_svg_is_sharp_under_any_magnification() {
         with(one(element.clone()), &json!({"groups": [group]}))
     };
     let cases = [
+        ("zoomed", one(disc(&json!({"zoom": 800}))), 8.0, 0.0),
+        (
+            "graded zoom",
+            one(disc(&both(&json!({"zoom": 800}), &graded))),
+            8.0,
+            0.0,
+        ),
         ("ken burns", one(disc(&ken_burns)), 4.0, 0.0),
         (
             "graded ken burns",
@@ -154,6 +161,31 @@ fn an_svg_is_sharp_under_any_magnification() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[test]
+fn a_zoomed_svg_is_rasterised_whole_only_for_a_pan() {
+    let track =
+        |from: Value, to: Value| json!([{"time": 0, "value": from}, {"time": 2, "value": to}]);
+    let focus = track(json!({"x": 0.2, "y": 0.5}), json!({"x": 0.8, "y": 0.5}));
+    for (fields, size) in [
+        (json!({"zoom": 200}), (400, 200)),
+        (json!({"zoom": 210}), (200, 100)),
+        (json!({"scale": 700}), (200, 100)),
+        (
+            json!({"zoom": 700, "keyframes": {"focus": focus}}),
+            (1400, 700),
+        ),
+        (
+            json!({"zoom": 700, "keyframes": {"x": track(json!(90), json!(110))}}),
+            (1400, 700),
+        ),
+    ] {
+        let composition = canvas(&[disc(&fields)]);
+        let [first, later] = [5, 10].map(|frame| staged_at(&composition, frame).1.remove(0));
+        assert_eq!((first.frame.width, first.frame.height), size, "{fields}");
+        assert_eq!(first.id, later.id, "{fields}");
+    }
 }
 
 #[test]

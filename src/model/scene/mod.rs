@@ -195,6 +195,8 @@ pub struct Layer {
     pub removes_background: bool,
     /// It is an SVG or a cutout whose size or crop changes from frame to frame.
     pub is_resizing: bool,
+    /// It is an SVG that nothing moves or pans, so later frames show the same part of it.
+    pub is_fixed: bool,
     /// The part of the box that is drawn, if an SVG or a nested scene is magnified beyond its usual raster. It covers what
     /// the canvas shows.
     pub close_up: Option<Rect>,
@@ -407,6 +409,7 @@ impl Layer {
             backdrop: None,
             removes_background: false,
             is_resizing: false,
+            is_fixed: false,
             close_up: None,
         }
     }

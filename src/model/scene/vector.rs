@@ -1,11 +1,11 @@
 //! Whether an SVG is rasterised as a whole, and at which size.
 
-use super::{LONGEST_SIDE, Layer};
+use super::{Homography, LONGEST_SIDE, Layer};
 
 /// The largest raster of a whole SVG: 8K. A pan over one that fits needs no second raster.
 const MAX_WHOLE_PIXELS: f64 = 7680.0 * 4320.0;
-/// The same while it is resized, in canvases. Beyond that, rasterising the visible part of each frame costs less.
-const MAX_RESIZING_CANVASES: f64 = 4.0;
+/// The same without a pan, in canvases: while it is resized or fixed. Beyond that, rasterising the visible part costs less.
+const MAX_UNPANNED_CANVASES: f64 = 4.0;
 /// The same in a close-up. Many may overlap there, and its canvas may be larger than the output.
 const MAX_CLOSE_UP_CANVASES: f64 = 2.25;
 
@@ -37,10 +37,13 @@ impl Layer {
         };
         let width = side(self.area.width, self.part.width);
         let height = side(self.area.height, self.part.height);
+        // The visible part of a rotated or tilted layer may have a lower resolution than the whole.
+        let Homography { b, c, g, h, .. } = self.transform;
+        let is_upright = [b, c, g, h] == [0.0; 4];
         let canvases = if self.close_up.is_some() {
             MAX_CLOSE_UP_CANVASES
-        } else if is_resizing {
-            MAX_RESIZING_CANVASES
+        } else if is_resizing || self.is_fixed && is_upright {
+            MAX_UNPANNED_CANVASES
         } else {
             f64::INFINITY
         };

@@ -18,7 +18,7 @@ use super::presets;
 use super::redact;
 use super::text_units;
 use crate::composition::time::MediaTime;
-use crate::composition::{Element, ElementKind, Fit, PictureLook, Visual};
+use crate::composition::{Aspect, Element, ElementKind, Fit, PictureLook, Visual};
 use crate::scene::{
     Camera, Content, Decoration, Layer, Rect, Redactions, TextOverrides, TextSplit,
 };
@@ -249,12 +249,29 @@ impl Timeline {
             close_up: None,
             is_resizing: (is_vector || element.removes_background())
                 && (self.is_resizing(element, at) || moved.is_some_and(|moved| moved.is_resized)),
+            is_fixed: is_vector
+                && rest.is_none()
+                && !element.removes_background()
+                && !self.may_pan(element),
         });
         let layer = match self.source_of(element.index) {
             Some((_, source)) => redact::apply(layer, element.redactions(), source),
             None => layer,
         };
         Some(filter_blur::apply(layer, blur))
+    }
+
+    /// Whether keyframes of an image or of a scene around it may bring another part of it into view.
+    fn may_pan(&self, image: &Element) -> bool {
+        let aspects = [
+            Aspect::Position,
+            Aspect::Path,
+            Aspect::Scale,
+            Aspect::Rotation,
+            Aspect::Focus,
+        ];
+        let is_animated = |element: &Element| element.common().animates(&aspects);
+        is_animated(image) || self.composition.ancestors(image).any(is_animated)
     }
 
     /// The setting for the effects of an element with a box of `size`, whose image has the size `shown`.
