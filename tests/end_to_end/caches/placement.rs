@@ -99,7 +99,7 @@ async fn a_forwarded_preview_waits_for_at_most_two_frames_of_contact_sheets() ->
 /// A workspace hangs up during a frame that would take minutes.
 async fn check_abandonment(turn: &Turn, server: &Node, renderer: &Node) -> Result<()> {
     let slow = format!(
-        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 9 9'><filter id='f'>\
+        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 9 9'><filter id='f' x='.5' y='.5' width='.5' height='.5'>\
          <feConvolveMatrix order='100' kernelMatrix='{}'/></filter><circle r='9' filter='url(#f)'/></svg>",
         "1 ".repeat(10_000)
     );
