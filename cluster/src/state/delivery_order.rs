@@ -159,7 +159,7 @@ impl State {
             superseded_by: None,
         };
         self.order.renders.insert(id, keyed);
-        let Some((key, accepted)) = self.key_of(id) else {
+        let Some((key, accepted)) = self.key_and_age(id) else {
             return;
         };
         match job.destination {
@@ -172,7 +172,7 @@ impl State {
         }
     }
 
-    pub(super) fn key_of(&self, render: JobId) -> Option<(Digest, Accepted)> {
+    pub(super) fn key_and_age(&self, render: JobId) -> Option<(Digest, Accepted)> {
         let key = self.order.renders.get(&render)?.key?;
         let accepted = self.order.accepted.get(&RecordId::Job(render))?;
         Some((key, *accepted))
@@ -180,14 +180,14 @@ impl State {
 
     /// Whether the delivery of `render` is in the queue, with this `turn`.
     pub(super) fn has_turn(&self, render: JobId, turn: Turn) -> bool {
-        self.key_of(render).is_some_and(|(key, accepted)| {
+        self.key_and_age(render).is_some_and(|(key, accepted)| {
             self.order.queue.contains(&(key, turn, accepted, render))
         })
     }
 
     /// Starts the delivery of a completed render once its key is free.
     pub(super) fn queue_delivery(&mut self, render: JobId) {
-        let Some((key, accepted)) = self.key_of(render) else {
+        let Some((key, accepted)) = self.key_and_age(render) else {
             return self.begin_deliver(render);
         };
         self.order
@@ -200,7 +200,7 @@ impl State {
     pub(super) fn end_delivery(&mut self, render: JobId, error: Option<JobError>) {
         let is_delivered = error.is_none();
         self.settle_destination(render, error);
-        let Some((key, accepted)) = self.key_of(render) else {
+        let Some((key, accepted)) = self.key_and_age(render) else {
             return;
         };
         if is_delivered {
@@ -251,7 +251,7 @@ impl State {
 
     /// Removes a render whose delivery is not running.
     pub(super) fn forget_delivery(&mut self, render: JobId) {
-        if let Some((key, accepted)) = self.key_of(render) {
+        if let Some((key, accepted)) = self.key_and_age(render) {
             self.order
                 .queue
                 .remove(&(key, Turn::Waiting, accepted, render));

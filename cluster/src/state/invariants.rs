@@ -161,7 +161,7 @@ fn check_delivery_order(state: &State) -> Result<(), Violation> {
         });
         let is_queued = state.has_turn(*id, Turn::Waiting) || state.has_turn(*id, Turn::Running);
         require(
-            is_queued || !is_pending || state.key_of(*id).is_none(),
+            is_queued || !is_pending || state.key_and_age(*id).is_none(),
             "a pending delivery with a key is queued",
             id,
         )?;

@@ -11,6 +11,7 @@ use crate::model::{
     Incarnation, JobError, JobId, JobKind, JobStatus, KeyId, Level, LogIndex, LogTime, NodeId,
     NodeInfo, ObjectRef, RanTime, RunNumber, Secret, Seq, TaskKind,
 };
+use crate::state::delivery_order::DeliveryOrder;
 use crate::state::workspaces::Tenants;
 use crate::state::{Deletions, Job, Journal, PlanState, Queues, State, Tally, Task, TaskPhase};
 
@@ -137,6 +138,7 @@ impl From<Second> for State {
             setbacks: OrdMap::new(),
             has_former_key: false,
             readers: OrdMap::new(),
+            order: DeliveryOrder::default(),
             side_effects: Vec::new(),
             queues: Queues::default(),
             touched: Vec::new(),
