@@ -98,8 +98,7 @@ fn a_redaction_covers_the_whole_hold() {
 #[test]
 fn neither_a_cover_nor_its_footage_moves_in_a_hold() {
     let bar = block(json!({"duration": 2, "width": 90, "height": 40}));
-    let closing =
-        |child: &Value| json!({"type": "box", "x": 300, "reflow": 0.2, "elements": [child]});
+    let closing = |child: &Value| json!({"type": "box", "reflow": 0.2, "elements": [child]});
     let zoom =
         json!({"keyframes": {"zoom": [{"time": 2, "value": 100}, {"time": 4, "value": 250}]}});
     for elements in [
