@@ -48,9 +48,14 @@ pub struct Counted<T> {
 /// Counts `steps`. Inside [`limited`] or [`abandonable`], it may not return.
 #[inline]
 pub fn charge(steps: u64) {
-    let spent = SPENT.get().wrapping_add(steps);
-    SPENT.set(spent);
-    if spent >= NEXT_CHECK.get() {
+    // Unlike `get`, `set` and `with`, `try_with` is inlined without LTO. These keys have no destructor, so it cannot fail.
+    let spent = SPENT.try_with(|spent| {
+        spent.set(spent.get().wrapping_add(steps));
+        spent.get()
+    });
+    if let (Ok(spent), Ok(next_check)) = (spent, NEXT_CHECK.try_with(Cell::get))
+        && spent >= next_check
+    {
         check(spent);
     }
 }
