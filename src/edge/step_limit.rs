@@ -5,8 +5,8 @@ use crate::composition::{Json, Validated, Violation, ViolationCode, validate_req
 use crate::context::Edge;
 use crate::steps;
 
-/// The steps that a server allows. docs/internals/README.md relates it to real requests.
-pub const MAX_STEPS: u64 = 4_000_000_000;
+/// The steps that a server allows. The largest designs of docs/internals/benchmarks.md take a seventeenth of it.
+pub const MAX_STEPS: u64 = 2_000_000_000;
 
 /// Runs `work` with a counter of its own.
 ///

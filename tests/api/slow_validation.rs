@@ -49,7 +49,6 @@ async fn every_route_names_the_limit() {
     let stored = project(&world, &slow).await;
     let dry_run = |request| with(request, "dry_run", true.into());
     let window = with(slow.clone(), "window", json!({"to": 1}));
-    let skipping = with(batch_of(&slow), "skip_invalid", true.into());
     let edit = json!({"ops": [{"op": "set_direction", "notes": "Calm"}]});
     for (path, body, status) in [
         ("/v1/renders", slow.clone(), 422),
@@ -57,7 +56,6 @@ async fn every_route_names_the_limit() {
         ("/v1/preview", window, 422),
         ("/v1/preview", dry_run(slow.clone()), 200),
         ("/v1/batches", batch_of(&slow), 422),
-        ("/v1/batches", skipping, 422),
         ("/v1/batches", dry_run(batch_of(&slow)), 200),
         (format!("{stored}/renders").as_str(), json!({}), 422),
         (format!("{stored}/preview").as_str(), json!({}), 422),
@@ -78,6 +76,14 @@ async fn every_route_names_the_limit() {
 #[tokio::test]
 async fn the_limit_is_for_each_row_of_a_batch() {
     let world = World::with(|config| config.limits.steps = 20_000);
+    let mut shape = many_shapes()["elements"][0].take();
+    shape["repeat"] = json!({"over": "range(n)", "as": "copy"});
+    let template = json!({"variables": {"n": {"type": "number"}}, "elements": [shape]});
+    let batch =
+        json!({"render_request": template, "rows": [{"n": 1}, {"n": 200}], "skip_invalid": true});
+    let response = world.post("/v1/batches", &batch).await;
+    assert_has(&response, 422, "the limit of 20000 steps");
+    assert_eq!(response.json()["error"]["details"][0]["path"], "rows[1]");
     assert_has(
         &world.post("/v1/batches", &request(2000)).await,
         202,
@@ -227,6 +233,24 @@ async fn a_slow_row_stops_when_its_batch_is_cancelled() {
     assert_eq!(world.get(&batch).await.json()["status"], "cancelled");
 }
 
+/// Replaces the names of local files with URLs.
+fn link_files(value: &mut Value) {
+    const MEDIA: [&str; 9] = [
+        "mp4", "mp3", "m4a", "wav", "jpg", "png", "svg", "cube", "vtt",
+    ];
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(link_files),
+        Value::Object(fields) => fields.values_mut().for_each(link_files),
+        Value::String(name) if !name.contains("://") => {
+            let extension = name.rsplit_once('.').map(|(_, extension)| extension);
+            if extension.is_some_and(|extension| MEDIA.contains(&extension)) {
+                name.insert_str(0, "https://a.example/");
+            }
+        }
+        _ => {}
+    }
+}
+
 #[tokio::test]
 async fn the_examples_need_less_than_a_hundredth_of_the_limit() {
     let world = World::with(|config| {
@@ -239,7 +263,8 @@ async fn the_examples_need_less_than_a_hundredth_of_the_limit() {
         if path.extension().is_none_or(|extension| extension != "json") {
             continue;
         }
-        let example = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        let mut example = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        link_files(&mut example);
         let response = world
             .post("/v1/preview", &with(example, "dry_run", true.into()))
             .await;
@@ -247,5 +272,5 @@ async fn the_examples_need_less_than_a_hundredth_of_the_limit() {
         assert!(!findings.to_string().contains("limit_exceeded"), "{path:?}");
         valid += usize::from(findings["valid"] == true);
     }
-    assert!(valid >= 10, "{valid}");
+    assert!(valid >= 25, "{valid}");
 }

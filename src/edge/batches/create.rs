@@ -186,9 +186,10 @@ pub(crate) async fn create(
     let dry_run = |body| created(StatusCode::OK, ResultBody::DryRun(Box::new(body)));
     let is_dry = request.dry_run == Some(true);
     // The header is reported also if the rows cannot be read.
+    let shared = edge.clone();
     let with_header = move || {
         let mut header = None;
-        (load(&mut header), header)
+        (shared.within_steps(|| load(&mut header)), header)
     };
     let (loaded, header) = edge.pool.run(&workspace, with_header).await?;
     let (draft, mut warnings, unreadable, excluded, local_files) = match loaded {
