@@ -152,7 +152,7 @@ pub(crate) async fn preview(
         judge(
             &shared,
             &owner,
-            Template::new(json.into_value(), shared.config().dialect),
+            || Template::new(json.into_value(), shared.config().dialect),
             &[],
             options,
             base,
@@ -398,7 +398,7 @@ enum Frames {
 pub(super) fn judge(
     edge: &Edge,
     workspace: &str,
-    template: Result<Template, Vec<Violation>>,
+    template: impl FnOnce() -> Result<Template, Vec<Violation>>,
     values: &[&Values],
     options: Options,
     base: String,
@@ -419,7 +419,7 @@ pub(super) fn judge(
     };
     let mut shown = None;
     let judged = edge.within_steps(|| {
-        let template = template?;
+        let template = template()?;
         let expanded = edge.expand(&template, values, missing)?;
         shown = (is_dry && template.has_variables()).then(|| expanded.json.clone());
         match edge.validate(workspace, &expanded.json) {

@@ -236,7 +236,7 @@ async fn a_slow_row_stops_when_its_batch_is_cancelled() {
 /// Replaces the names of local files with URLs.
 fn link_files(value: &mut Value) {
     const MEDIA: [&str; 9] = [
-        "mp4", "mp3", "m4a", "wav", "jpg", "png", "svg", "cube", "vtt",
+        "mp4", "mp3", "srt", "webp", "jpg", "png", "svg", "cube", "vtt",
     ];
     match value {
         Value::Array(items) => items.iter_mut().for_each(link_files),

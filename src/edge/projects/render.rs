@@ -179,7 +179,7 @@ pub(crate) async fn preview(
         previews::judge(
             &shared,
             &owner,
-            document.template(),
+            || document.template(),
             &[&request.values.unwrap_or_default()],
             options,
             base,
