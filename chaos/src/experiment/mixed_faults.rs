@@ -66,6 +66,7 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
     let bucket = busy.facilities.bucket.as_ref().context("no bucket")?;
     let client = &busy.stranger;
     let is_over = AtomicBool::new(false);
+    let is_killing = AtomicBool::new(true);
     let pods = try_join_all(
         busy.render_nodes
             .iter_mut()
@@ -74,9 +75,9 @@ pub(super) async fn run(busy: &mut BusyCluster, random: &mut StdRng) -> Result<E
     let renders = async {
         let ended = tokio::try_join!(
             render_photos(client, &origin),
-            kill_nodes(client, killer_delay),
+            kill_nodes(client, killer_delay, &is_killing),
             pass_broken_rows(client, &row_origin, &broken),
-            Box::pin(one_key.run(bucket))
+            Box::pin(one_key.run(bucket, &is_killing))
         );
         is_over.store(true, Ordering::Relaxed);
         anyhow::Ok(ended)
@@ -168,13 +169,14 @@ async fn pass_broken_rows(client: &Client, origin: &Origin, broken: &[String]) -
     Ok(start.elapsed())
 }
 
-async fn kill_nodes(client: &Client, delay: Duration) -> Result<Duration> {
+async fn kill_nodes(client: &Client, delay: Duration, is_killing: &AtomicBool) -> Result<Duration> {
     tokio::time::sleep(delay).await;
     let start = Instant::now();
     let id = client.make("/v1/renders", &too_large()).await?;
     let render = client.ended(&id, LIMIT).await?;
     let message = render["error"]["message"].as_str().unwrap_or_default();
     ensure!(message.contains("more memory than the node"), "{render}");
+    is_killing.store(false, Ordering::Relaxed);
     Ok(start.elapsed())
 }
 

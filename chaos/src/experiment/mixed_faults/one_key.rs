@@ -2,6 +2,7 @@
 //! that was delivered.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -17,7 +18,6 @@ use crate::experiment::surroundings::BUCKET;
 use crate::s3::{Operation, S3Server, Trouble};
 
 const KEY: &str = "latest.mp4";
-const ROUNDS: usize = 2;
 const CORRECTIONS: usize = 4;
 const TROUBLES: [Trouble; 3] = [
     Trouble::Code(403, "AccessDenied"),
@@ -48,9 +48,14 @@ impl OneKey {
         })
     }
 
-    pub(super) async fn run(mut self, bucket: &S3Server) -> Result<Duration> {
+    /// Runs one round, and more for as long as nodes are being killed.
+    pub(super) async fn run(
+        mut self,
+        bucket: &S3Server,
+        is_killing: &AtomicBool,
+    ) -> Result<Duration> {
         let start = Instant::now();
-        for _ in 0..ROUNDS {
+        while self.renders.is_empty() || is_killing.load(Ordering::Relaxed) {
             self.round(bucket).await?;
         }
         Ok(start.elapsed())
