@@ -10,7 +10,9 @@ mod flat;
 mod inline;
 mod languages;
 mod normalize;
+mod tiles;
 mod transform;
+mod written;
 #[cfg(test)]
 mod zoom;
 
@@ -144,14 +146,16 @@ impl Svg {
             single(-left * whole.0),
             single(-top * whole.1),
         );
-        cost::check(&self.tree, transform, (width, height))?;
+        let cropped = tiles::cropped(&self.tree, transform, (width, height));
+        let tree = cropped.as_ref().unwrap_or(&self.tree);
+        cost::check(tree, transform, (width, height))?;
         let mut pixels = Pixmap::new(width, height)
             .ok_or_else(|| RenderError::Picture("the SVG has no size".to_owned()))?;
         let is_window = right - left < 1.0 || bottom - top < 1.0;
-        if is_window && flat::is_flat(self.tree.root()) {
-            flat::draw(self.tree.root(), transform, &mut pixels);
+        if is_window && flat::is_flat(tree.root()) {
+            flat::draw(tree.root(), transform, &mut pixels);
         } else {
-            resvg::render(&self.tree, transform, &mut pixels.as_mut());
+            resvg::render(tree, transform, &mut pixels.as_mut());
         }
         Ok(rgba_frame(width, height, pixels.take()))
     }

@@ -1,11 +1,13 @@
 //! Estimates the time and memory of a rasterisation beforehand. It follows `resvg`, which limits most layers to the part that
 //! shows. That of a filter has up to 25 times as many pixels, and the tile of a pattern is rasterised whole, for every path.
 
+use std::collections::HashMap;
 use std::iter::successors;
+use std::ptr;
 
-use resvg::tiny_skia::{Rect, Transform};
+use resvg::tiny_skia::{NonZeroRect, Rect, Transform};
 use resvg::usvg::filtra_types::Primitive;
-use resvg::usvg::{Fill, Group, Image, ImageKind, Node, Paint, Pattern, Stroke, Tree};
+use resvg::usvg::{Fill, Group, Image, ImageKind, Node, Paint, Path, Pattern, Stroke, Tree};
 
 use crate::RenderError;
 
@@ -19,6 +21,50 @@ const RESAMPLING_WORK: f64 = 16.0;
 const MAX_HELD: f64 = (1 << 28) as f64;
 /// Pixels of a filter's layer, or of a tile and the tiles around it, unless the raster itself has over half as many.
 const MAX_OFFSCREEN: f64 = (1 << 26) as f64;
+/// Pixels around a visible part that anti-aliasing and bicubic resampling read.
+const MARGIN: f32 = 3.0;
+
+/// All uses of a pattern in one rasterisation.
+#[derive(Default)]
+pub(super) struct Uses {
+    /// The bounds of what shows, in the pattern's coordinates.
+    pub(super) visible: Option<Rect>,
+    /// The width and height of the last tile, in pixels.
+    pub(super) tile: (f32, f32),
+    /// The pixels of all its tiles.
+    pub(super) pixels: f64,
+}
+
+impl Uses {
+    /// Adds `part` to what shows, in the repetition of `tile` that is nearest to the rest.
+    fn show(&mut self, part: Rect, tile: NonZeroRect) {
+        let rest = self.visible.unwrap_or(part);
+        let periods = |distance: f32, period: f32| (distance / period).round() * period;
+        let shift = Transform::from_translate(
+            periods(rest.x() - part.x(), tile.width()),
+            periods(rest.y() - part.y(), tile.height()),
+        );
+        self.visible = rest.join(&part.transform(shift).unwrap_or(part));
+    }
+}
+
+/// The uses of each pattern, whatever their size. `None`: there are too many elements to visit.
+pub(super) fn pattern_uses(
+    tree: &Tree,
+    transform: Transform,
+    size: (u32, u32),
+) -> Option<HashMap<*const Pattern, Uses>> {
+    let mut cost = Cost {
+        work: 0.0,
+        max_charge: MIN_WORK,
+        max_held: f64::INFINITY,
+        max_offscreen: f64::INFINITY,
+        uses: HashMap::new(),
+    };
+    let target = Target::raster(transform, size)?;
+    cost.children(tree.root(), target).ok()?;
+    Some(cost.uses)
+}
 
 /// Fails if rasterising `tree` with `transform` would exceed a limit.
 pub(super) fn check(
@@ -26,19 +72,15 @@ pub(super) fn check(
     transform: Transform,
     (width, height): (u32, u32),
 ) -> Result<(), RenderError> {
-    let Some(pixmap) = Rect::from_xywh(0.0, 0.0, width as f32, height as f32) else {
+    let Some(target) = Target::raster(transform, (width, height)) else {
         return Ok(());
     };
     let mut cost = Cost {
         work: 0.0,
-        max_offscreen: MAX_OFFSCREEN.max(2.0 * area(pixmap)),
-    };
-    let target = Target {
-        transform,
-        pixmap,
-        filter_bounds: filter_bounds(pixmap),
-        held: 0.0,
-        tiles: 0.0,
+        max_charge: f64::INFINITY,
+        max_held: MAX_HELD,
+        max_offscreen: MAX_OFFSCREEN.max(2.0 * area(target.pixmap)),
+        uses: HashMap::new(),
     };
     cost.children(tree.root(), target).map_err(|excess| {
         RenderError::Limit(match excess {
@@ -79,6 +121,17 @@ struct Target {
 }
 
 impl Target {
+    fn raster(transform: Transform, (width, height): (u32, u32)) -> Option<Self> {
+        let pixmap = Rect::from_xywh(0.0, 0.0, width as f32, height as f32)?;
+        Some(Self {
+            transform,
+            pixmap,
+            filter_bounds: filter_bounds(pixmap),
+            held: 0.0,
+            tiles: 0.0,
+        })
+    }
+
     fn transformed(self, transform: Transform) -> Self {
         Self {
             transform: self.transform.pre_concat(transform),
@@ -86,20 +139,21 @@ impl Target {
         }
     }
 
-    /// With `pixels` more in memory.
-    fn holding(self, pixels: f64) -> Result<Self, Excess> {
-        let held = self.held + pixels;
-        if held > MAX_HELD {
-            return Err(Excess::Total);
-        }
-        Ok(Self { held, ..self })
-    }
-
     /// The pixels that a box in user units covers.
     fn covered(&self, bounds: Option<Rect>) -> f64 {
         bounds
             .and_then(|bounds| bounds.transform(self.transform)?.intersect(&self.pixmap))
             .map_or(0.0, area)
+    }
+
+    /// The part of `pattern` that shows in a shape within `bounds`, with a margin. `None`: nothing shows.
+    fn visible(&self, pattern: &Pattern, bounds: Rect) -> Option<Rect> {
+        let shape = bounds.transform(self.transform)?.outset(MARGIN, MARGIN)?;
+        let pixels = shape.intersect(&self.pixmap)?.outset(MARGIN, MARGIN)?;
+        let to_pixels = self.transform.pre_concat(pattern.transform());
+        let (x_scale, y_scale) = to_pixels.get_scale();
+        let part = pixels.transform(to_pixels.invert()?)?;
+        part.outset(MARGIN / x_scale, MARGIN / y_scale)
     }
 
     /// The layer of an isolated group; `None` if that is out of view.
@@ -144,12 +198,25 @@ fn filter_bounds(pixmap: Rect) -> Rect {
 
 struct Cost {
     work: f64,
+    /// The most that one operation adds to `work`.
+    max_charge: f64,
+    max_held: f64,
     max_offscreen: f64,
+    uses: HashMap<*const Pattern, Uses>,
 }
 
 impl Cost {
+    /// `target` with `pixels` more in memory.
+    fn holding(&self, target: Target, pixels: f64) -> Result<Target, Excess> {
+        let held = target.held + pixels;
+        if held > self.max_held {
+            return Err(Excess::Total);
+        }
+        Ok(Target { held, ..target })
+    }
+
     fn spend(&mut self, work: f64) -> Result<(), Excess> {
-        self.work += work;
+        self.work += work.min(self.max_charge);
         if self.work > MAX_WORK {
             return Err(Excess::Total);
         }
@@ -171,7 +238,7 @@ impl Cost {
                         path.stroke().map(Stroke::paint),
                     ] {
                         if let Some(Paint::Pattern(pattern)) = paint {
-                            self.pattern(pattern, target)?;
+                            self.pattern(pattern, path, target)?;
                         }
                     }
                 }
@@ -199,13 +266,13 @@ impl Cost {
                 pixels,
             });
         }
-        let layer = layer.holding(pixels)?;
+        let layer = self.holding(layer, pixels)?;
         self.spend(4.0 * pixels)?;
         self.children(group, layer)?;
         for filter in group.filters() {
             let buffers = Target {
                 filter_bounds: layer.pixmap,
-                ..layer.holding(2.0 * pixels)?
+                ..self.holding(layer, 2.0 * pixels)?
             };
             for (node, region) in filter.nodes().iter().zip(filter.subregions()) {
                 self.spend(pixels * weight(&node.primitive))?;
@@ -217,13 +284,13 @@ impl Cost {
         }
         let mut clipped = layer;
         for clip in successors(group.clip_path(), |clip| clip.clip_path()) {
-            clipped = clipped.holding(pixels)?;
+            clipped = self.holding(clipped, pixels)?;
             self.spend(pixels)?;
             self.children(clip.root(), clipped.transformed(clip.transform()))?;
         }
         let mut masked = layer;
         for mask in successors(group.mask(), |mask| mask.mask()) {
-            masked = masked.holding(pixels)?;
+            masked = self.holding(masked, pixels)?;
             self.spend(pixels)?;
             self.children(mask.root(), masked)?;
         }
@@ -235,7 +302,7 @@ impl Cost {
             let pixels = area(target.pixmap);
             let layer = Target {
                 filter_bounds: filter_bounds(target.pixmap),
-                ..target.holding(pixels)?
+                ..self.holding(target, pixels)?
             };
             self.spend(pixels)?;
             return self.children(tree.root(), layer);
@@ -249,7 +316,7 @@ impl Cost {
         self.spend(4.0 * area(bounds) + per_pixel * target.covered(Some(bounds)))
     }
 
-    fn pattern(&mut self, pattern: &Pattern, target: Target) -> Result<(), Excess> {
+    fn pattern(&mut self, pattern: &Pattern, path: &Path, target: Target) -> Result<(), Excess> {
         let (x_scale, y_scale) = target.transform.pre_concat(pattern.transform()).get_scale();
         let rect = pattern.rect();
         // The conversion to pixels saturates.
@@ -261,6 +328,13 @@ impl Cost {
             return Ok(());
         };
         let pixels = area(pixmap);
+        let uses = self.uses.entry(ptr::from_ref(pattern)).or_default();
+        uses.tile = (width, height);
+        uses.pixels += pixels;
+        let bounds = path.stroke_bounding_box();
+        if let Some(part) = bounds.and_then(|bounds| target.visible(pattern, bounds)) {
+            uses.show(part, rect);
+        }
         if target.tiles + pixels > self.max_offscreen {
             return Err(Excess::Element {
                 tag: "pattern",
@@ -272,7 +346,7 @@ impl Cost {
             transform: Transform::from_scale(width / rect.width(), height / rect.height()),
             pixmap,
             tiles: target.tiles + pixels,
-            ..target.holding(pixels)?
+            ..self.holding(target, pixels)?
         };
         self.spend(pixels)?;
         self.children(pattern.root(), tile)

@@ -8,23 +8,18 @@ use std::collections::HashMap;
 use std::ops::Range;
 
 use kurbo::{Affine, BezPath};
-use resvg::usvg::filtra_types::Primitive;
+use resvg::usvg::Tree;
 use resvg::usvg::roxmltree::{Document, Node as XmlNode};
-use resvg::usvg::{
-    Group, ImageHrefResolver, ImageKind, Indent, Node, Options, Resolvers, ShapeRendering, Tree,
-    WriteOptions,
-};
 
 use super::invalid;
 use super::normalize::escape;
+use super::written::{self, Survey, definitions};
 use crate::RenderError;
 
-/// The declarations that mark a shape and a text. The paths of both get [`ShapeRendering::CrispEdges`].
+/// The declarations that mark a shape and a text. The paths of both get `ShapeRendering::CrispEdges`.
 pub(super) const MARK: &str = "shape-rendering:crispEdges;text-rendering:optimizeSpeed;";
-/// The estimated bytes of the written tree: at most, and for each element and point.
+/// The most estimated bytes of the written tree.
 const MAX_BYTES: usize = 64 << 20;
-const ELEMENT_BYTES: usize = 128;
-const POINT_BYTES: usize = 24;
 
 /// What replaces an author's own rendering hint that would be taken for the mark.
 pub(super) fn unmarked_hint(name: &str, value: &str) -> Option<&'static str> {
@@ -63,48 +58,13 @@ impl FixedStrokes {
         if survey.bytes > MAX_BYTES {
             return Err(unsupported("and over two million points"));
         }
-        // `usvg` does not write these.
-        if tree
-            .radial_gradients()
-            .iter()
-            .any(|one| one.fr().get() > 0.0)
-        {
-            return Err(unsupported("and a gradient with `fr`"));
-        }
-        if tree
-            .clip_paths()
-            .iter()
-            .any(|clip| has_outer_transform(clip.root()))
-        {
-            return Err(unsupported("and nested transforms in a clip path"));
-        }
-        let options = WriteOptions {
-            id_prefix: Some("own-".to_owned()),
-            coordinates_precision: 12,
-            transforms_precision: 12,
-            indent: Indent::None,
-            ..WriteOptions::default()
-        };
-        // It does not escape the ampersands of IDs.
-        Ok(Some(Self(tree.to_string(&options).replace('&', "&amp;"))))
+        let text = written::write(tree).map_err(|lost| unsupported(&format!("and {lost}")))?;
+        Ok(Some(Self(text)))
     }
 
     /// The tree for a viewport with `scale` pixels per unit of the SVG's size, along each axis.
     pub(super) fn tree(&self, scale: (f64, f64)) -> Result<Tree, RenderError> {
-        let text = self.restated(Affine::scale_non_uniform(scale.0, scale.1))?;
-        let resolvers = Resolvers {
-            image_href: ImageHrefResolver {
-                resolve_data: ImageHrefResolver::default_data_resolver(),
-                resolve_string: Box::new(|_, _, _| None),
-            },
-            ..Resolvers::default()
-        };
-        let document = Document::parse(&text).map_err(invalid)?;
-        let options = Options {
-            max_depth: 2 * super::DEEPEST,
-            ..Options::default()
-        };
-        Tree::from_xmltree(&document, &options, &resolvers).map_err(invalid)
+        written::parse(&self.restated(Affine::scale_non_uniform(scale.0, scale.1))?)
     }
 
     fn restated(&self, to_viewport: Affine) -> Result<String, RenderError> {
@@ -216,56 +176,4 @@ fn matrix(node: XmlNode<'_, '_>, name: &str) -> Affine {
 fn spelled(transform: Affine) -> String {
     let numbers = transform.as_coeffs().map(|number| number.to_string());
     format!("matrix({})", numbers.join(" "))
-}
-
-/// Whether a group with a transform has another group inside.
-fn has_outer_transform(group: &Group) -> bool {
-    group.children().iter().any(|node| match node {
-        Node::Group(inner) => !group.transform().is_identity() || has_outer_transform(inner),
-        _ => false,
-    })
-}
-
-/// The content of a tree's patterns, clip paths, masks and filters, whose transform depends on what uses them.
-fn definitions(tree: &Tree) -> impl Iterator<Item = &Group> {
-    let steps = tree.filters().iter().flat_map(|filter| filter.nodes());
-    let images = steps.filter_map(|step| match &step.primitive {
-        Primitive::Image(root) => Some::<&Group>(root),
-        _ => None,
-    });
-    let patterns = tree.patterns().iter().map(|pattern| pattern.root());
-    let clips = tree.clip_paths().iter().map(|clip| clip.root());
-    let masks = tree.masks().iter().map(|mask| mask.root());
-    patterns.chain(clips).chain(masks).chain(images)
-}
-
-/// Whether groups have a marked stroke, and their size as text.
-#[derive(Default)]
-struct Survey {
-    has_fixed_stroke: bool,
-    bytes: usize,
-}
-
-impl Survey {
-    fn add(&mut self, group: &Group) {
-        for node in group.children() {
-            self.bytes += ELEMENT_BYTES;
-            match node {
-                Node::Group(group) => self.add(group),
-                Node::Text(text) => self.add(text.flattened()),
-                Node::Image(image) => match image.kind() {
-                    ImageKind::SVG(tree) => self.add(tree.root()),
-                    ImageKind::JPEG(data)
-                    | ImageKind::PNG(data)
-                    | ImageKind::GIF(data)
-                    | ImageKind::WEBP(data) => self.bytes += data.len() * 4 / 3,
-                },
-                Node::Path(path) => {
-                    self.bytes += POINT_BYTES * path.data().points().len();
-                    self.has_fixed_stroke |= path.stroke().is_some()
-                        && path.rendering_mode() == ShapeRendering::CrispEdges;
-                }
-            }
-        }
-    }
 }

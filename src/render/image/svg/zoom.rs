@@ -22,11 +22,28 @@ fn image(bytes: impl AsRef<[u8]>) -> String {
     format!("<image {BOX} href='data:image/png;base64,{data}'/>")
 }
 
-fn photo() -> String {
+fn encoded(photo: &image::RgbaImage) -> String {
     let mut bytes = Cursor::new(Vec::new());
-    let photo = image::RgbaImage::from_pixel(16, 9, ORANGE.into());
     photo.write_to(&mut bytes, ImageFormat::Png).unwrap();
     image(bytes.into_inner())
+}
+
+fn photo() -> String {
+    encoded(&image::RgbaImage::from_pixel(16, 9, ORANGE.into()))
+}
+
+/// An image in which neighbouring pixels differ, so that any shift shows.
+fn noise() -> String {
+    encoded(&image::RgbaImage::from_fn(48, 27, |x, y| {
+        let [hash, ..] = shaders::noise::pcg3d([x, y, 0]);
+        image::Rgba((hash | 0xc000_0000).to_le_bytes())
+    }))
+}
+
+fn opened(inside: &str) -> Result<Svg, RenderError> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(file.path(), document(inside)).unwrap();
+    Svg::open(file.path(), 10_000, &TextEngine::new())
 }
 
 /// A pattern whose tile is as large as the document.
@@ -40,10 +57,7 @@ fn rect(attributes: &str) -> String {
 
 /// The first pixel of the document's middle, enlarged `zoom` times.
 fn zoomed(inside: &str, size: (u32, u32), zoom: f64) -> Result<Vec<u8>, RenderError> {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(file.path(), document(inside)).unwrap();
-    let svg = Svg::open(file.path(), 10_000, &TextEngine::new())?;
-    let frame = svg.draw_part(size, [[0.5 - 0.5 / zoom, 0.5 + 0.5 / zoom]; 2])?;
+    let frame = opened(inside)?.draw_part(size, [[0.5 - 0.5 / zoom, 0.5 + 0.5 / zoom]; 2])?;
     Ok(frame.planes[0].data[..4].to_vec())
 }
 
@@ -54,20 +68,30 @@ fn rejection(inside: &str, size: (u32, u32), zoom: f64) -> String {
     }
 }
 
-#[test]
-fn a_tile_that_grows_beyond_the_limit_is_rejected_by_name() {
-    let defined = pattern("photo", &photo());
+/// Every kind of use of the pattern `photo` that fills the document's middle.
+fn uses() -> Vec<(&'static str, String)> {
     let filled = rect("fill='url(#photo)'");
-    let message = rejection(&format!("{defined}{filled}"), FULL_HD, 10.0);
-    assert!(message.contains("`photo`"), "{message}");
-    assert!(
-        message.contains(&format!("{} pixels", 19200 * 10800)),
-        "{message}"
-    );
-
     let outer = "<pattern id='p' patternUnits='userSpaceOnUse' width='16' height='9'>";
-    for (what, inside) in [
+    vec![
         ("fill", filled.clone()),
+        (
+            "rotated",
+            format!("<g transform='rotate(30 80 45)'>{filled}</g>"),
+        ),
+        (
+            "clipped",
+            format!(
+                "<clipPath id='c'>{}</clipPath><g clip-path='url(#c)' style='isolation:isolate'>{filled}</g>",
+                rect("")
+            ),
+        ),
+        (
+            "beside one out of view",
+            format!(
+                "{filled}{}<rect width='9' height='9' fill='url(#far)'/>",
+                pattern("far", &photo())
+            ),
+        ),
         (
             "stroke",
             "<path d='M0 45H160' stroke='url(#photo)' stroke-width='90'/>".to_owned(),
@@ -99,31 +123,143 @@ fn a_tile_that_grows_beyond_the_limit_is_rejected_by_name() {
             "small tile",
             format!("{outer}{filled}</pattern>{}", rect("fill='url(#p)'")),
         ),
-        (
-            "embedded SVG",
-            image(document(&format!("{defined}{filled}"))),
-        ),
-    ] {
-        let inside = format!("{defined}{inside}");
-        let message = rejection(&inside, SMALL, SMALL_ZOOM);
-        assert!(message.contains("pattern `photo`"), "{what}: {message}");
-        assert_eq!(zoomed(&inside, SMALL, 4.0).unwrap(), ORANGE, "{what}");
+    ]
+}
+
+/// The transform that shows the document's middle in a `SMALL` raster, enlarged `zoom` times.
+fn middle(zoom: f32) -> Transform {
+    let scale = 0.06 * zoom;
+    Transform::from_row(
+        scale,
+        0.0,
+        0.0,
+        scale,
+        48.0 - 800.0 * scale,
+        27.0 - 450.0 * scale,
+    )
+}
+
+#[test]
+fn only_the_visible_part_of_a_tile_is_rasterised() {
+    for (what, inside) in uses() {
+        let inside = pattern("photo", &photo()) + &inside;
+        assert_eq!(
+            zoomed(&inside, SMALL, SMALL_ZOOM).unwrap(),
+            ORANGE,
+            "{what}"
+        );
+        let transform = middle(200.0);
+        let tree = tiles::cropped(&opened(&inside).unwrap().tree, transform, SMALL).unwrap();
+        let uses = cost::pattern_uses(&tree, transform, SMALL).unwrap();
+        let pixels: f64 = uses.values().map(|uses| uses.pixels).sum();
+        // The whole tile has 40,000 rasters. A filter's layer has 25, and the small tile is seen at four corners.
+        let bound = match what {
+            "filter" | "feImage" => 30.0,
+            "small tile" => 1700.0,
+            _ => 5.0,
+        };
+        let rasters = pixels / f64::from(SMALL.0 * SMALL.1);
+        assert!(rasters < bound, "{what}: {rasters}");
     }
+}
+
+#[test]
+fn a_cropped_tile_has_the_pixels_of_the_whole() {
+    let photo = noise();
+    let filled = rect("fill='url(#photo)'");
+    let tiled = |id: &str, attributes: &str, inside: &str| {
+        format!(
+            "<pattern id='{id}' patternUnits='userSpaceOnUse' viewBox='0 0 160 90' {attributes}>{inside}</pattern>"
+        )
+    };
+    // Four of these meet in the middle.
+    let quarter = "width='80' height='45'";
+    let skewed = format!("{quarter} patternTransform='rotate(25) skewX(10) scale(-1 1)'");
+    let mut drawings = vec![
+        ("seams", tiled("photo", quarter, &photo) + &filled),
+        ("skewed", tiled("photo", &skewed, &photo) + &filled),
+        (
+            "narrow",
+            tiled(
+                "photo",
+                "width='3' height='90' preserveAspectRatio='none'",
+                &photo,
+            ) + &filled,
+        ),
+        (
+            "nested at seams",
+            pattern("photo", &photo) + &tiled("t", quarter, &filled) + &rect("fill='url(#t)'"),
+        ),
+        (
+            "two places",
+            tiled("photo", quarter, &photo)
+                + &filled
+                + &rect("fill='url(#photo)' fill-opacity='.5' transform='translate(-75 -43)'"),
+        ),
+        (
+            "a design tool's image fill",
+            format!(
+                "<pattern id='photo' patternContentUnits='objectBoundingBox' width='1' height='1'>\
+                 <use href='#i' transform='scale(.00625 .0111111)'/></pattern><defs>{}</defs>{filled}\
+                 <circle cx='50' cy='40' r='31' fill='url(#photo)'/>",
+                photo.replace("<image", "<image id='i'")
+            ),
+        ),
+    ];
+    let defined = pattern("photo", &photo);
+    drawings.extend(
+        uses()
+            .into_iter()
+            .map(|(what, inside)| (what, defined.clone() + &inside)),
+    );
+    let mut wrong = Vec::new();
+    for (what, inside) in drawings {
+        let whole = opened(&inside).unwrap().tree;
+        for transform in [middle(15.0), middle(13.7).post_translate(60.3, -9.6)] {
+            let cropped = tiles::cropped(&whole, transform, SMALL).expect(what);
+            let [expected, actual] = [&whole, &cropped].map(|tree| {
+                let mut pixmap = Pixmap::new(SMALL.0, SMALL.1).unwrap();
+                resvg::render(tree, transform, &mut pixmap.as_mut());
+                pixmap.take()
+            });
+            assert!(expected.iter().any(|code| *code > 0), "{what} is empty");
+            let errors = expected.iter().zip(&actual).map(|(a, b)| a.abs_diff(*b));
+            wrong.extend(errors.max().filter(|max| *max > 1).map(|max| (what, max)));
+        }
+    }
+    assert_eq!(wrong, []);
+}
+
+#[test]
+fn a_tile_that_shows_whole_is_not_cropped() {
+    let inside = pattern("photo", &photo()) + &rect("fill='url(#photo)'");
+    let tree = opened(&inside).unwrap().tree;
+    assert!(tiles::cropped(&tree, middle(1.0), SMALL).is_none());
+}
+
+#[test]
+fn a_tile_that_cannot_be_cropped_is_rejected_by_name_beyond_the_limit() {
+    let filled = pattern("photo", &photo()) + &rect("fill='url(#photo)'");
+    let embedded = image(document(&filled));
+    let message = rejection(&embedded, FULL_HD, 10.0);
+    assert!(message.contains("pattern `photo`"), "{message}");
+    assert!(
+        message.contains(&format!("{} pixels", 19200 * 10800)),
+        "{message}"
+    );
+    assert_eq!(zoomed(&embedded, SMALL, 4.0).unwrap(), ORANGE);
 }
 
 #[test]
 fn tiles_that_are_too_large_together_are_rejected() {
     let defined = pattern("photo", &photo());
     let filled = rect("fill='url(#photo)'");
-    let nested = format!(
-        "{defined}{}{}",
-        pattern("outer", &filled),
-        rect("fill='url(#outer)'")
-    );
-    let message = rejection(&nested, FULL_HD, 5.0);
+    let outer = pattern("outer", &filled);
+    let nested = format!("{defined}{outer}{}", rect("fill='url(#outer)'"));
+    let message = rejection(&image(document(&nested)), FULL_HD, 5.0);
     assert!(message.contains("pattern `photo`"), "{message}");
 
-    let message = rejection(&(defined + &filled.repeat(30)), FULL_HD, 5.0);
+    let message = rejection(&(defined + &filled.repeat(500)), FULL_HD, 5.0);
     assert!(message.contains("too complex"), "{message}");
 }
 
