@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::iter::successors;
 use std::ptr;
 
-use resvg::tiny_skia::{NonZeroRect, Rect, Transform};
+use resvg::tiny_skia::{Rect, Transform};
 use resvg::usvg::filtra_types::Primitive;
 use resvg::usvg::{Fill, Group, Image, ImageKind, Node, Paint, Path, Pattern, Stroke, Tree};
 
@@ -33,19 +33,6 @@ pub(super) struct Uses {
     pub(super) tile: (f32, f32),
     /// The pixels of all its tiles.
     pub(super) pixels: f64,
-}
-
-impl Uses {
-    /// Adds `part` to what shows, in the repetition of `tile` that is nearest to the rest.
-    fn show(&mut self, part: Rect, tile: NonZeroRect) {
-        let rest = self.visible.unwrap_or(part);
-        let periods = |distance: f32, period: f32| (distance / period).round() * period;
-        let shift = Transform::from_translate(
-            periods(rest.x() - part.x(), tile.width()),
-            periods(rest.y() - part.y(), tile.height()),
-        );
-        self.visible = rest.join(&part.transform(shift).unwrap_or(part));
-    }
 }
 
 /// The uses of each pattern, whatever their size. `None`: there are too many elements to visit.
@@ -333,7 +320,7 @@ impl Cost {
         uses.pixels += pixels;
         let bounds = path.stroke_bounding_box();
         if let Some(part) = bounds.and_then(|bounds| target.visible(pattern, bounds)) {
-            uses.show(part, rect);
+            uses.visible = uses.visible.unwrap_or(part).join(&part);
         }
         if target.tiles + pixels > self.max_offscreen {
             return Err(Excess::Element {

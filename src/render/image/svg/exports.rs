@@ -289,6 +289,12 @@ fn a_non_scaling_stroke_that_cannot_be_drawn_is_an_error() {
             ),
             "clip path",
         ),
+        (
+            format!(
+                "<defs><g id='g'><R/></g></defs><filter id='f'><feImage href='#g'/></filter><R filter='url(#f)'/>{line}"
+            ),
+            "`feImage`",
+        ),
     ] {
         let message = render(svg(&inside)).unwrap_err().to_string();
         assert!(

@@ -19,7 +19,13 @@ const MAX_LEVELS: usize = 4;
 /// `tree` with smaller tiles, for a raster of `size`. `None`: that saves nothing or is impossible.
 pub(super) fn cropped(tree: &Tree, transform: Transform, size: (u32, u32)) -> Option<Tree> {
     let crop = |tree: &Tree| crop_once(tree, transform, size);
-    successors(crop(tree), crop).take(MAX_LEVELS).last()
+    let cropped = successors(crop(tree), crop).take(MAX_LEVELS).last()?;
+    let pixels = |tree: &Tree| {
+        let uses = cost::pattern_uses(tree, transform, size)?;
+        Some(uses.values().map(|uses| uses.pixels).sum::<f64>())
+    };
+    // Where tiles meet, a pattern inside them is drawn for each.
+    (pixels(&cropped)? < pixels(tree)?).then_some(cropped)
 }
 
 fn crop_once(tree: &Tree, transform: Transform, size: (u32, u32)) -> Option<Tree> {

@@ -24,6 +24,14 @@ pub(super) fn write(tree: &Tree) -> Result<String, &'static str> {
     if clips.iter().any(|clip| has_outer_transform(clip.root())) {
         return Err("nested transforms in a clip path");
     }
+    let has_no_id = |root: &Group| {
+        root.children()
+            .first()
+            .is_some_and(|node| node.id().is_empty())
+    };
+    if filter_images(tree).any(has_no_id) {
+        return Err("an `feImage` of a group");
+    }
     let options = WriteOptions {
         id_prefix: Some("own-".to_owned()),
         coordinates_precision: 12,
@@ -62,15 +70,22 @@ fn has_outer_transform(group: &Group) -> bool {
 
 /// The content of a tree's patterns, clip paths, masks and filters, whose transform depends on what uses them.
 pub(super) fn definitions(tree: &Tree) -> impl Iterator<Item = &Group> {
-    let steps = tree.filters().iter().flat_map(|filter| filter.nodes());
-    let images = steps.filter_map(|step| match &step.primitive {
-        Primitive::Image(root) => Some::<&Group>(root),
-        _ => None,
-    });
     let patterns = tree.patterns().iter().map(|pattern| pattern.root());
     let clips = tree.clip_paths().iter().map(|clip| clip.root());
     let masks = tree.masks().iter().map(|mask| mask.root());
-    patterns.chain(clips).chain(masks).chain(images)
+    patterns
+        .chain(clips)
+        .chain(masks)
+        .chain(filter_images(tree))
+}
+
+/// The content of each `feImage`.
+fn filter_images(tree: &Tree) -> impl Iterator<Item = &Group> {
+    let steps = tree.filters().iter().flat_map(|filter| filter.nodes());
+    steps.filter_map(|step| match &step.primitive {
+        Primitive::Image(root) => Some::<&Group>(root),
+        _ => None,
+    })
 }
 
 /// What groups contain, and their estimated size as text.
