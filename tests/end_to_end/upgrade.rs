@@ -13,7 +13,7 @@ use serde_json::Value;
 use tokio::process::Command;
 
 use super::observe::TIMEOUT;
-use crate::support::binary::binary;
+use crate::support::binary::{binary, copy_binary};
 use crate::support::server::shared_turn;
 
 /// Kills every worker, so that what comes is rendered by new ones, and has something rendered.
@@ -59,7 +59,7 @@ async fn registered(node: &Node) -> Result<Value> {
 async fn a_package_upgrade_changes_no_worker_of_a_running_server() -> Result<()> {
     let turn = shared_turn().await?;
     let program = turn.bench.file("framelane");
-    tokio::fs::copy(binary(), &program).await?;
+    copy_binary(&program).await?;
     let node = NodeOptions::new(&program)
         .with_own_self_test()
         .slots(1)

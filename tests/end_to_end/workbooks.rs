@@ -5,7 +5,7 @@ use chaos::cluster::Cluster;
 use serde_json::json;
 use tokio::process::Command;
 
-use crate::support::binary::binary;
+use crate::support::binary::copy_binary;
 use crate::support::server::{cli, node, shared_turn};
 use crate::support::workbooks::Workbook;
 
@@ -19,7 +19,7 @@ async fn an_upgraded_edge_without_the_sandbox_converts_within_the_limits() -> Re
     let coordinator = cluster.coordinators().pop().context("no coordinator")?;
     let _coordinator = coordinator.start().await?;
     let program = turn.bench.file("framelane");
-    tokio::fs::copy(binary(), &program).await?;
+    copy_binary(&program).await?;
     let edge = cluster.edge().with("RENDER__SANDBOX", &"off");
     let edge = edge.binary(&program).start().await?;
     tokio::fs::remove_file(&program).await?;

@@ -14,6 +14,15 @@ pub fn binary() -> &'static Path {
     &BINARY
 }
 
+/// Copies [`binary`] to `path` in another process. A child that another test forks meanwhile would inherit this one's
+/// descriptor, and the copy would fail to start with `ETXTBSY`.
+pub async fn copy_binary(path: &Path) -> anyhow::Result<()> {
+    let mut copy = tokio::process::Command::new("cp");
+    let status = copy.arg(binary()).arg(path).status().await?;
+    anyhow::ensure!(status.success(), "failed to copy the binary: {status}");
+    Ok(())
+}
+
 /// A program of this build, such as `examples/hostile`.
 pub fn built(name: &str) -> PathBuf {
     // Cargo gives a library no `CARGO_BIN_EXE_framelane`. The test programs are some levels below the binaries.
