@@ -273,10 +273,17 @@ async fn renders_from_before_the_raise_are_ordered_and_retained_unless_they_have
     set_day(20);
     let old = undelivered(&world).await;
     let new = delivered(&world, "films", "a.mp4").await;
+    let batch = path_of(&world.post("/v1/batches", &request(1)).await);
+    world.delete(&batch).await;
+    let batch_retry = format!("{batch}/retry");
 
     set_day(40);
     let raise = Command::RaiseLevel(Level::DELIVERY_ORDER);
     world.coordinator.apply(raise);
+    // The key of `new` is not known yet.
+    assert_eq!(retry(&world, old).await.0, 503);
+    assert_eq!(world.ask("POST", &batch_retry, None).await.status, 503);
+    assert!(world.coordinator.state().active.is_empty(), "a transfer");
     let mut applied = world.coordinator.applied();
     feed(&world);
     while world.coordinator.state().unadopted().next().is_some() {
@@ -287,4 +294,5 @@ async fn renders_from_before_the_raise_are_ordered_and_retained_unless_they_have
     assert!(output_of(&world, old).await["url"].is_string());
     assert_eq!(id_of(&retry(&world, old).await.1), old);
     assert_superseded(&world, old, new).await;
+    assert_eq!(world.ask("POST", &batch_retry, None).await.status, 202);
 }

@@ -285,6 +285,9 @@ pub(crate) async fn retry_job(
     params.only(&[])?;
     edge.catch_up().await?;
     let job = found(&edge, id)?;
+    if job.destination.is_some() {
+        edge.ensure_adopted()?;
+    }
     let job = if job.delivery_error().is_some() {
         redeliver(&edge, &job).await?
     } else if job.is_render() && matches!(job.status, JobStatus::Failed | JobStatus::Cancelled) {

@@ -105,6 +105,7 @@ async fn retry_batch(
             "Cannot retry the batch: it is unfinished. Cancel it or wait for it to finish.",
         ));
     }
+    edge.ensure_adopted()?;
     edge.ensure_rows_isolated(batch).await?;
     let attempt = |batch| propose_copy(edge, batch, idempotency.clone());
     let (id, outcome) = edge.with_input(batch.new.id, attempt).await?;

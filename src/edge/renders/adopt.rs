@@ -11,7 +11,7 @@ use futures::{StreamExt as _, stream};
 
 use crate::accepted::AcceptedRequest;
 use crate::context::Edge;
-use crate::error::ApiError;
+use crate::error::{ApiError, Code};
 use crate::telemetry::metrics;
 
 /// The renders of one log entry.
@@ -19,6 +19,19 @@ const RENDERS: usize = 256;
 const CONCURRENT_READS: usize = 16;
 /// The wait after a round that has adopted nothing.
 const PAUSE: Duration = Duration::from_secs(1);
+
+impl Edge {
+    /// A 503 for a retry until all keys are known, because its delivery could replace the file of a later render.
+    pub(crate) fn ensure_adopted(&self) -> Result<(), ApiError> {
+        if self.state().unadopted().next().is_none() {
+            return Ok(());
+        }
+        let problem =
+            "after the upgrade, the leader is still reading the destinations of earlier renders";
+        let message = format!("Cannot retry yet: {problem}.");
+        Err(ApiError::new(Code::NotReady, message).with_detail("level", "unavailable", problem))
+    }
+}
 
 /// Adopts renders whenever this process leads. It never returns.
 pub(crate) async fn adopt_renders(edge: &Edge) {
