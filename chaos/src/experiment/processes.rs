@@ -11,7 +11,7 @@ use super::load::{RENDER_LIMIT, Work};
 use crate::api::{is_terminal, list};
 use crate::client::Client;
 use crate::cluster::raft;
-use crate::node::Node;
+use crate::node::{Node, NodeOptions};
 
 /// From when all processes run again until a new render is completed.
 pub(super) const UNTIL_RENDERED: &str = "until the next render was completed";
@@ -54,7 +54,6 @@ pub(super) async fn restarted(busy: &mut BusyCluster) -> Result<Effect> {
 /// Replaces every process by one of the build under test: coordinators first, then edges, then render nodes.
 pub(super) async fn upgraded(busy: &mut BusyCluster) -> Result<Effect> {
     let binary = busy.binary.clone();
-    let former_raises = raises(busy);
     let before = busy.load.history().unanswered();
     for number in 0..all(busy).count() {
         // Edges forget the attempts at what has ended when they are restarted.
@@ -68,31 +67,40 @@ pub(super) async fn upgraded(busy: &mut BusyCluster) -> Result<Effect> {
         // Each has time to be seen at work beside those of the other build.
         tokio::time::sleep(BESIDE).await;
     }
-    let until_raised = wait_for_raise(busy, former_raises).await;
+    let until_raised = wait_for_raise(busy).await?;
     busy.render_upgraded_references().await?;
     ensure_none_broke_off(busy, before)?;
     ensure_no_attempt_failed(busy).await?;
-    let measured = until_raised.map(|took| (UNTIL_RAISED, took));
-    Ok(Effect::Done(measured.into_iter().collect()))
+    Ok(Effect::Done([(UNTIL_RAISED, until_raised)].into()))
 }
 
-/// The time until the logs have more than `former_raises`. `None`: they do not, as when both builds have the same level.
-async fn wait_for_raise(busy: &mut BusyCluster, former_raises: usize) -> Option<Duration> {
+/// The time until the cluster has the level of a new server of the build under test.
+async fn wait_for_raise(busy: &mut BusyCluster) -> Result<Duration> {
     let begun = Instant::now();
-    while raises(busy) == former_raises {
-        if begun.elapsed() > RAISE_LIMIT {
-            return None;
+    let fresh = NodeOptions::new(&busy.binary).start().await?;
+    loop {
+        let expected = level(&fresh);
+        let reached = all(busy).filter_map(|node| level(node)).max();
+        if expected.is_some() && reached == expected {
+            return Ok(begun.elapsed());
         }
+        ensure!(
+            begun.elapsed() < RAISE_LIMIT,
+            "the upgraded cluster has level {reached:?} instead of {expected:?}"
+        );
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    Some(begun.elapsed())
 }
 
-/// The raises of the level that all processes have logged.
-fn raises(busy: &mut BusyCluster) -> usize {
-    all(busy)
-        .map(|node| node.log().matches("feature level raised").count())
-        .sum()
+/// The last level to which a process has logged a raise.
+fn level(node: &Node) -> Option<u32> {
+    let log = node.log();
+    let (_, fields) = log.rsplit_once("feature level raised")?;
+    let mut fields = fields.split_whitespace();
+    fields
+        .find_map(|field| field.strip_prefix("to="))?
+        .parse()
+        .ok()
 }
 
 /// Gives the cluster another secret as the documentation says, and then gives up the former one.
