@@ -87,9 +87,8 @@ impl Level {
     /// A render is not purged while unfinished work reads its files, and a batch's retry has the links of its original.
     pub const READERS: Self = Self(25);
     /// Deliveries to one key run one at a time, and none replaces the file of a render that was accepted later.
-    pub const DELIVERY_ORDER: Self = Self(26);
     /// An output with a destination does not expire before it is delivered.
-    pub const UNDELIVERED_OUTPUTS: Self = Self(26);
+    pub const DELIVERY_ORDER: Self = Self(26);
 
     /// The level, if this build supports it.
     ///

@@ -173,7 +173,7 @@ fn the_retention_of_an_adopted_output_starts_with_its_delivery_unless_it_has_exp
         assert!(!is_counted(&world, 5_000));
         assert_eq!(world.state.unadopted().count(), 0);
 
-        world.apply(Command::RaiseLevel(Level::UNDELIVERED_OUTPUTS));
+        world.apply(Command::RaiseLevel(Level::DELIVERY_ORDER));
         assert_eq!(Vec::from_iter(world.state.unadopted()), [OLD]);
         // Only the first counts.
         for is_expired in [is_expired, !is_expired] {
