@@ -77,7 +77,8 @@ pub(super) async fn upgraded(busy: &mut BusyCluster) -> Result<Effect> {
 /// The time until the cluster has the level of a new server of the build under test.
 async fn wait_for_raise(busy: &mut BusyCluster) -> Result<Duration> {
     let begun = Instant::now();
-    let fresh = NodeOptions::new(&busy.binary).start().await?;
+    let fresh = NodeOptions::new(&busy.binary).with("LOG__FORMAT", &"json");
+    let fresh = fresh.start().await?;
     loop {
         let expected = level(&fresh);
         let reached = all(busy).filter_map(|node| level(node)).max();
@@ -93,14 +94,12 @@ async fn wait_for_raise(busy: &mut BusyCluster) -> Result<Duration> {
 }
 
 /// The last level to which a process has logged a raise.
-fn level(node: &Node) -> Option<u32> {
+fn level(node: &Node) -> Option<u64> {
     let log = node.log();
-    let (_, fields) = log.rsplit_once("feature level raised")?;
-    let mut fields = fields.split_whitespace();
-    fields
-        .find_map(|field| field.strip_prefix("to="))?
-        .parse()
-        .ok()
+    let line = log
+        .lines()
+        .rfind(|line| line.contains("feature level raised"))?;
+    serde_json::from_str::<serde_json::Value>(line).ok()?["to"].as_u64()
 }
 
 /// Gives the cluster another secret as the documentation says, and then gives up the former one.
