@@ -107,7 +107,7 @@ lint test test-long: setup-test
 regenerate: setup-test
 	@.ci/cached $(MAKE) --no-print-directory $@ CHECKOUT="$(CURDIR)"
 else
-REGENERATE_pages = UPDATE_DOCS=1 INSTA_UPDATE=always cargo test --locked $(WORKSPACE_FEATURES) --package=framelane-model --lib -- pages schema::
+REGENERATE_pages = UPDATE_DOCS=1 INSTA_UPDATE=always cargo test --locked $(WORKSPACE_FEATURES) --package=framelane-composition --lib -- pages schema::
 REGENERATE_goldens = UPDATE_GOLDEN=1 $(GOLDENS) && UPDATE_GOLDEN=1 $(TEST) --test catalogue -- rules::golden:: && \
 	mkdir -p "$(CHECKOUT)/target" && cp -r target/golden "$(CHECKOUT)/target"
 # With an example, Cargo resolves the features as for the tests.

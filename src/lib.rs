@@ -23,13 +23,14 @@ pub mod cli;
 pub mod roles;
 pub mod settings;
 
+pub use framelane_composition::{self as composition, output};
 pub use framelane_edge as edge;
 pub use framelane_internal as internal;
 pub use framelane_media as media;
-pub use framelane_model::{composition, output, plan, scene, timeline};
 pub use framelane_render as render;
 pub use framelane_store as store;
 pub use framelane_telemetry as telemetry;
+pub use framelane_timeline::{self as timeline, plan, scene};
 pub use framelane_types::file_kind;
 pub use framelane_webhook as webhook;
 pub use framelane_worker as worker;

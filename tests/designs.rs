@@ -15,7 +15,7 @@ use framelane::render::text::TextEngine;
 use framelane::render::{Backend, Graph, NestedScene, Picture, RenderError, Stage, reference};
 use framelane::scene::Evaluated;
 use framelane::timeline::{Source, Timeline};
-use framelane_model::template::{Missing, Template};
+use framelane_template::{Missing, Template};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 

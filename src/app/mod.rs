@@ -23,7 +23,8 @@ use crate::edge::{self, Edge};
 use crate::roles::clock_jumps::ClockJumps;
 use crate::roles::coordinator::{self, HttpWebhooks, InternalListener, LeaderSight, PreviewRelay};
 use crate::roles::drift::Drift;
-use crate::roles::edge::{Addresses, ChildConverter, Listeners, ProcessObserver};
+use crate::roles::edge::workbooks::Converter;
+use crate::roles::edge::{Addresses, Listeners, ProcessObserver};
 use crate::roles::ownership::{Ownership, presence};
 use crate::roles::render::{self, Lifetime, Workers};
 use crate::roles::{
@@ -35,7 +36,6 @@ use crate::store::PromptStore;
 use crate::telemetry::metrics::Exposition;
 use crate::worker::scratch::sweep_scratch;
 use crate::worker::settings::WorkerSettings;
-use crate::worker::workbook::Converter;
 use access::ClusterAccess;
 
 pub use crate::roles::composition_limits;
@@ -215,10 +215,10 @@ impl App {
                 coordinator: log.port(),
                 observer: Arc::new(observer),
                 previewer: access.previewer(previews, log, &relay),
-                workbooks: Arc::new(ChildConverter(Converter {
+                workbooks: Arc::new(Converter {
                     sandbox: render::sandbox_mode(&settings),
                     ..Converter::new(program)
-                })),
+                }),
                 store: Arc::new(PromptStore(Arc::clone(&store))),
                 clock: Arc::new(log.clone()),
                 config: crate::roles::edge::config(&settings, &data_dir, keeps_data, addresses)?,

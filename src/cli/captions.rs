@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use framelane_model::timeline::subtitle_file;
+use framelane_timeline::subtitle_file;
 use serde_json::Value;
 
 use super::api::Api;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use framelane_model::template::Table;
+use framelane_template::Table;
 use serde_json::Value;
 
 use crate::composition::Json;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use framelane_model::template::Included;
+use framelane_template::Included;
 use serde_json::Value;
 
 use super::api::ApiError;

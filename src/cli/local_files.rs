@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use framelane_model::template::Included;
-pub(super) use framelane_model::template::local_path;
+use framelane_template::Included;
+pub(super) use framelane_template::local_path;
 use framelane_types::file_kind::{SUPPORTED, mistaken, search};
 use futures::TryStreamExt as _;
 use serde_json::{Value, json};

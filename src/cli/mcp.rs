@@ -8,9 +8,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
+use framelane_composition::capability::SpeechUse;
 use framelane_mcp::{ACCEPT, Backend, Call};
-use framelane_model::capability::SpeechUse;
-use framelane_model::template::Template;
+use framelane_template::Template;
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 

@@ -357,7 +357,7 @@ fn worker(call: WorkerCall) -> ExitCode {
     } else if call.qualify {
         report(crate::worker::qualify::print().map(|()| ExitCode::SUCCESS))
     } else if call.workbook {
-        report(crate::worker::workbook::respond().map(|()| ExitCode::SUCCESS))
+        report(crate::roles::edge::workbooks::respond().map(|()| ExitCode::SUCCESS))
     } else if call.bench {
         report(crate::worker::bench::print().map(|()| ExitCode::SUCCESS))
     } else if call.probe_people {
@@ -441,7 +441,7 @@ fn start_logging(log: &crate::settings::Log) -> anyhow::Result<()> {
 /// The text of the JSON `file`, or of standard input for `-`, as UTF-8.
 fn read(file: &std::path::Path) -> anyhow::Result<Vec<u8>> {
     use anyhow::Context;
-    use framelane_model::charset::{TextFile, UTF_8};
+    use framelane_composition::charset::{TextFile, UTF_8};
     use std::io::Read;
     let mut bytes = Vec::new();
     if file.as_os_str() == "-" {

@@ -7,9 +7,9 @@ use std::process::ExitCode;
 use anyhow::Context;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use framelane_model::capability::SpeechUse;
-use framelane_model::template::Missing;
-use framelane_model::timeline::AppliedCorrection;
+use framelane_composition::capability::SpeechUse;
+use framelane_template::Missing;
+use framelane_timeline::AppliedCorrection;
 use serde_json::{Value, json};
 
 use super::api::{ApiFlags, describe};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
-use framelane_model::capability::SpeechUse;
+use framelane_composition::capability::SpeechUse;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::api::Api;

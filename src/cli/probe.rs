@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use framelane_model::capability::SpeechUse;
+use framelane_composition::capability::SpeechUse;
 use serde_json::{Value, json};
 
 use super::ConfigFlags;

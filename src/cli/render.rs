@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context, bail, ensure};
-use framelane_model::capability::SpeechUse;
-use framelane_model::template::Missing;
+use framelane_composition::capability::SpeechUse;
+use framelane_template::Missing;
 use serde_json::Value;
 
 use super::api::{Api, ApiError, ApiFlags, describe, quote_phrase};

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use framelane_model::capability::SpeechUse;
+use framelane_composition::capability::SpeechUse;
 use serde_json::{Map, Value, json};
 
 use super::api::ApiFlags;

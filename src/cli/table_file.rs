@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use anyhow::{Context as _, anyhow, ensure};
-use framelane_model::template::{FilteredRows, SheetCsv, SheetOptions, is_workbook};
+use framelane_template::{FilteredRows, SheetCsv, SheetOptions, is_workbook};
 
+use crate::roles::edge::workbooks::Converter;
 use crate::worker::program::OWN;
-use crate::worker::workbook::Converter;
 
 /// Its bytes, or those of a workbook's `sheet` as annotated CSV.
 pub(super) fn read(
@@ -68,7 +68,7 @@ fn convert(converter: &Converter, file: &[u8], options: &SheetOptions) -> anyhow
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        Ok(runtime.block_on(converter.to_csv(file, options))?)
+        Ok(runtime.block_on(converter.convert(file, options))?)
     };
     // The caller's thread may belong to another runtime.
     std::thread::scope(|scope| scope.spawn(convert).join())

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use framelane_model::template::{Expanded, Missing, Template};
+use framelane_template::{Expanded, Missing, Template};
 use serde_json::json;
 
 use super::ConfigFlags;
@@ -44,7 +44,7 @@ fn findings(
     let limits = crate::app::composition_limits(&settings);
     let validated = composition::validate_request(&tree, &limits).map(|validated| {
         let text = TextEngine::with(&crate::roles::fonts::library(&settings).into());
-        validated.with_layout_warnings(&text)
+        framelane_timeline::with_layout_warnings(validated, &text)
     });
     let plain = || {
         super::values::expand(

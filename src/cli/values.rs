@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use framelane_model::template::{
+use framelane_template::{
     Expanded, FilteredRows, Included, Missing, RowOptions, Template, UnfilledFields, Values,
 };
 use serde_json::{Value, json};

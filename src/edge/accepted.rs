@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     fn accepted(composition: Value) -> AcceptedRequest {
-        let outline = Outline::of(&composition).expect("a composition");
+        let outline = crate::timeline::outline_of(&composition).expect("a composition");
         let request = RequestObject::new(composition);
         AcceptedRequest::new(request, outline)
     }

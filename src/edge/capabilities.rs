@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -199,7 +199,9 @@ impl Edge {
     ) -> Result<Validated, Vec<Violation>> {
         debug_assert!(crate::steps::is_abandonable(), "validation runs on a pool");
         let validated = validate_request(json, &self.limits_of(workspace))?;
-        Ok(validated.with_layout_warnings(&self.text))
+        Ok(framelane_timeline::with_layout_warnings(
+            validated, &self.text,
+        ))
     }
 
     /// Does `work` that may look at the rows of every workspace. It runs on a thread of its own,

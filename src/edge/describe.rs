@@ -9,8 +9,8 @@ use cluster::model::{
     Artifact, DestinationStatus, FrameIndex, FrameRate, JobError, JobId, JobStatus, Label, LogTime,
 };
 use cluster::state::Job;
-use framelane_model::faces::FACES;
-use framelane_model::speech::SPEAK;
+use framelane_timeline::faces::FACES;
+use framelane_timeline::speech::SPEAK;
 
 use super::accepted::AcceptedRequest;
 use super::body::{

@@ -333,7 +333,7 @@ mod tests {
             )],
             ..RequestObject::new(serde_json::json!({}))
         };
-        let outline = crate::composition::Outline::of(&request.composition).expect("a composition");
+        let outline = crate::timeline::outline_of(&request.composition).expect("a composition");
         Arc::new(AcceptedRequest::new(request, outline))
     }
 

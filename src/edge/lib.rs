@@ -72,11 +72,13 @@ mod workbooks;
 mod workspace;
 mod write_probe;
 
+use framelane_composition::{self as composition, output, steps};
 use framelane_media as media;
-use framelane_model::{composition, output, plan, steps, template, timeline};
 use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
+use framelane_template as template;
+use framelane_timeline::{self as timeline, plan};
 use framelane_webhook as webhook;
 
 pub use access::record_key_use;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use cluster::model::NodeState;
 use cluster::state::Job;
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 
 use crate::admin::violation;
 use crate::composition::{Violation, ViolationCode};

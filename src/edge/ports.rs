@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 use utoipa::ToSchema;
 
-use framelane_model::composition::LateRequest;
-use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
+use framelane_composition::LateRequest;
+use framelane_timeline::preview::{Preview, PreviewError, PreviewRequest};
 
 /// A view of the work going on, as fresh as the last polls.
 pub trait Observer: Send + Sync + 'static {

@@ -38,8 +38,8 @@ use crate::output::{Container, Holds};
 use crate::plan::{assets_used, placeholders};
 use crate::template::{Expanded, Missing, Template, Values};
 use crate::timeline::{AppliedCorrection, FrameLayout};
-use framelane_model::capability::Capability;
-use framelane_model::preview::{PreviewError, PreviewRequest};
+use framelane_composition::capability::Capability;
+use framelane_timeline::preview::{PreviewError, PreviewRequest};
 
 /// Moments that one sheet can show.
 const MOST: usize = 36;
@@ -484,7 +484,7 @@ pub(super) fn judge(
         ));
     }
     // The node chooses a still image's frame only if the request names none.
-    if (at.is_some() || sheet.is_some()) && composition.may_choose_frame() {
+    if (at.is_some() || sheet.is_some()) && framelane_timeline::may_choose_frame(&composition) {
         composition.encoding.at = Some(MediaTime::ZERO);
     }
     let at = match at {

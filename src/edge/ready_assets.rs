@@ -47,6 +47,6 @@ impl ReadyAssets {
 
     /// The outline of a composition, whose planned duration includes their lengths.
     pub(crate) fn outline(&self, composition: &Value) -> Option<Outline> {
-        Outline::with_probes(composition, &|url| self.probe(url))
+        crate::plan::outline_with_probes(composition, &|url| self.probe(url))
     }
 }

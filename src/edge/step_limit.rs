@@ -41,7 +41,7 @@ impl Edge {
     ) -> Result<Validated, Vec<Violation>> {
         let validate = || validate_request(json, &self.limits_of(workspace));
         let validated = validate()?;
-        let lay_out = || validated.with_layout_warnings(&self.text);
+        let lay_out = || framelane_timeline::with_layout_warnings(validated, &self.text);
         // The stop has dropped the first result.
         within(self.config().limits.steps, lay_out).or_else(|_| validate())
     }

@@ -8,8 +8,8 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use cluster::model::{JobId, Label, TaskId};
 use cluster::state::{Job, JobClass};
-use framelane_model::capability::REMOVE_BACKGROUND;
-use framelane_model::speech::{SPEAK, TimedWord, Transcript};
+use framelane_composition::capability::REMOVE_BACKGROUND;
+use framelane_timeline::speech::{SPEAK, TimedWord, Transcript};
 
 use crate::body::{DownloadBody, RenderBody, RenderListBody};
 use crate::composition::{

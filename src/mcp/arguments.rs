@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use framelane_model::composition::ViolationCode;
-use framelane_model::template::{Fields, Values};
+use framelane_composition::ViolationCode;
+use framelane_template::{Fields, Values};
 use rmcp::model::Tool;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use framelane_model::composition::json_schema;
-use framelane_model::template::Values;
+use framelane_composition::json_schema;
+use framelane_template::Values;
 use serde_json::Value;
 
 /// What n8n adds to the arguments.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use framelane_model::template::{
+use framelane_template::{
     Choices, Declarations, Document, Included, MediaField, Spelling, media_fields,
 };
 use serde_json::{Value, json};

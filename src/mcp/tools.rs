@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use axum::http::Method;
-use framelane_model::template::Declarations;
+use framelane_template::Declarations;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rmcp::model::ContentBlock;
 use serde_json::{Value, json};

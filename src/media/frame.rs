@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 /// One picture. Cheap to clone: the pixels are shared and never change.
 #[derive(Debug, Clone)]

@@ -62,10 +62,10 @@ pub use selection::{CodecSelection, VideoDecoder, VideoEncoder};
 pub use selection::{CodecUse, SelectedCodecs};
 pub use window::{Window, WindowAxis};
 
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::{Coding, Container};
-use framelane_model::plan::SegmentClass;
-pub use framelane_model::timeline::{
+use framelane_composition::output::{Coding, Container};
+use framelane_composition::time::FrameRate;
+use framelane_timeline::plan::SegmentClass;
+pub use framelane_timeline::{
     AudioInfo, Course, FrameTable, Matrix, MediaInfo, MixClip, MixDuck, MixPlan, VideoInfo,
     YuvColor,
 };

@@ -8,8 +8,8 @@ mod irregular;
 
 use super::MediaError;
 use super::container::{Clock, Contents, Edit, Packet, Track, TrackKind};
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::{FrameTable, Notice};
+use framelane_composition::WarningCode;
+use framelane_timeline::{FrameTable, Notice};
 
 /// Pictures of a track that are decoded and shown.
 #[derive(Debug, Clone, PartialEq)]

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::MediaInfo;
 use super::container::{Contents, Detail, Track, TrackKind, VideoFormat};
 use super::pixels::{ColorDecision, Curve};
-use framelane_model::timeline::{Matrix, Notice};
+use framelane_timeline::{Matrix, Notice};
 
 /// Tracks that are described.
 const TRACKS: usize = 16;

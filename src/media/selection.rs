@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use framelane_model::output::VideoCodec;
+use framelane_composition::output::VideoCodec;
 use serde::{Deserialize, Serialize};
 
 use crate::{MediaEngine, MediaError};

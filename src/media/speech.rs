@@ -6,7 +6,7 @@ mod voice;
 use std::fmt::Display;
 use std::path::Path;
 
-use framelane_model::speech::{MAX_REGION, Remainder, SAMPLE_RATE, Span, Verdict};
+use framelane_timeline::speech::{MAX_REGION, Remainder, SAMPLE_RATE, Span, Verdict};
 use silero_vad_crs::{TimestampConfig, get_timestamps_from_probs_with_config};
 
 use self::detector::Detector;

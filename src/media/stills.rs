@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use framelane_model::timeline::Matrix;
+use framelane_timeline::Matrix;
 
 use super::{Frame, MediaError, PixelFormat, Plane};
 

@@ -13,8 +13,8 @@ use super::{
     FrameTable, JoinSettings, MediaEngine, MediaError, MediaInfo, MixClip, MixPlan, MixReport,
     PixelFormat, Plane, Report, VideoInfo, YuvColor, unavailable,
 };
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::Container;
+use framelane_composition::output::Container;
+use framelane_composition::time::FrameRate;
 use framelane_types::FrameRange;
 
 /// Bytes of the index at the beginning of a picture.
@@ -320,7 +320,7 @@ fn broken(error: &serde_json::Error) -> MediaError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use framelane_model::output::{Coding, VideoCodec};
+    use framelane_composition::output::{Coding, VideoCodec};
 
     const CODING: Coding = Coding {
         codec: Some(VideoCodec::H264),

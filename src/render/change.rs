@@ -7,7 +7,7 @@ use shaders::programs::ramp::Mixture;
 use super::geometry::{Placement, Quad};
 use super::graph::{Draw, Source, draw};
 use super::{Picture, PixelRect};
-use framelane_model::scene::{Change, Homography, Rect, Scene};
+use framelane_timeline::scene::{Change, Homography, Rect, Scene};
 
 /// Both pictures, and what is made of them.
 #[derive(Debug, Clone, PartialEq)]

@@ -27,7 +27,7 @@ mod tests {
     use crate::pixels::{index, rgba_frame};
     use crate::testing::{layer, scene, shift};
     use crate::{Graph, Picture};
-    use framelane_model::scene::Layer;
+    use framelane_timeline::scene::Layer;
 
     fn at(x: f64, y: f64, width: u32, height: u32) -> (Layer, Picture) {
         let layer = layer((f64::from(width), f64::from(height)), shift(x, y));

@@ -3,7 +3,7 @@
 
 use super::PixelRect;
 use super::pixels::whole;
-use framelane_model::scene::{Homography, Layer, Rect};
+use framelane_timeline::scene::{Homography, Layer, Rect};
 
 /// Most texels that a pixel of a tilted layer reads to each side. Towards the horizon there is no end to them.
 const WIDEST: f64 = 32.0;

@@ -10,7 +10,7 @@ use super::geometry::Placement;
 use super::offscreen::{self, Offscreen};
 use super::pixels::premultiplied;
 use super::{Picture, PixelRect, Shape, Spans};
-use framelane_model::scene::{Layer, Node, Rect, Scene};
+use framelane_timeline::scene::{Layer, Node, Rect, Scene};
 
 /// Draws that make one region of the canvas.
 #[derive(Debug, Clone, PartialEq)]

@@ -26,9 +26,9 @@ use super::jpeg::{self, Strictly, strictly};
 use super::text::TextEngine;
 use animation::Course;
 use downscale::{MAX_SIDE, fitted};
+use framelane_composition::WarningCode;
 use framelane_media::{Frame, FrameSource, MediaError, container};
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
+use framelane_timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
 use framelane_types::file_kind;
 pub(crate) use svg::Svg;
 

@@ -56,7 +56,7 @@ use serde::{Deserialize, Serialize};
 use shaders::programs::table::Table;
 
 use framelane_media::{Frame, MediaError};
-use framelane_model::scene::Rect;
+use framelane_timeline::scene::Rect;
 
 /// What one layer shows, as pixels. `pictures[n]` belongs to the scene's layer `n`.
 #[derive(Debug, Clone)]
@@ -102,7 +102,7 @@ pub struct Part {
     /// Whether its pixels already have the opacity of its characters.
     pub is_faded: bool,
     /// The unit that it moves with in each of the layer's splits.
-    pub split_units: [Option<PartUnit>; framelane_model::scene::TextSplit::MAX],
+    pub split_units: [Option<PartUnit>; framelane_timeline::scene::TextSplit::MAX],
 }
 
 /// The character, word or line that a part moves with.

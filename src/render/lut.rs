@@ -6,8 +6,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use framelane_model::charset::{self, TextFile};
-use framelane_model::timeline::{MediaInfo, Notice};
+use framelane_composition::charset::{self, TextFile};
+use framelane_timeline::{MediaInfo, Notice};
 use framelane_types::SizeLimit;
 use image::{ImageBuffer, ImageReader, Rgb};
 use shaders::programs::table::Table;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use framelane_composition::output::Coding;
 use framelane_media::{Frame, PixelFormat};
-use framelane_model::output::Coding;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 use crate::{Graph, Picture};
 

@@ -5,8 +5,8 @@ use std::io::BufReader;
 use std::path::Path;
 
 use framelane_media::{Frame, PixelFormat};
-use framelane_model::scene::{Content, Layer, Node, Scene};
-use framelane_model::timeline::MediaInfo;
+use framelane_timeline::MediaInfo;
+use framelane_timeline::scene::{Content, Layer, Node, Scene};
 use image::ImageDecoder as _;
 use image::codecs::png::PngDecoder;
 use shaders::raster::Pass;

@@ -18,8 +18,8 @@ use super::change::covering;
 use super::geometry::{Placement, Quad, drawn_region, place};
 use super::pixels::premultiplied;
 use super::{Part, Picture, PixelRect};
-use framelane_model::composition::Rgba;
-use framelane_model::scene::{
+use framelane_composition::Rgba;
+use framelane_timeline::scene::{
     Camera, Content, Decoration, Homography, Layer, Rect, Redactions, TextSplit,
 };
 

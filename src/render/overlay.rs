@@ -12,7 +12,7 @@ mod twins;
 use std::sync::Arc;
 
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use shaders::cpu::simd::to_code;
 use shaders::cpu::{Channel, Rows};
 use shaders::programs::planes::cpu::{

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use shaders::catalogue::Blend;
 
 use super::geometry::place;
-use framelane_model::scene::{Camera, Content, Node, Scene};
+use framelane_timeline::scene::{Camera, Content, Node, Scene};
 
 /// A way to a frame's pixels. All of them give the pixels that the scene means; the first that is open to
 /// a frame costs least.
@@ -102,7 +102,7 @@ mod tests {
 
     use super::*;
     use crate::testing::{layer, scene, shift};
-    use framelane_model::scene::Layer;
+    use framelane_timeline::scene::Layer;
 
     const CLIP: Digest = Digest([1; 32]);
 

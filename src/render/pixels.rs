@@ -5,7 +5,7 @@ use bytes::Bytes;
 use shaders::programs::blend::Mode;
 
 use framelane_media::{Frame, PixelFormat, Plane};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 /// Length of a row or a plane in bytes. A `u32` always fits where pictures fit.
 pub(super) fn index(value: u32) -> usize {
@@ -118,7 +118,7 @@ pub(super) fn whole(value: f64) -> i64 {
 
 /// A straight colour as premultiplied bytes.
 #[must_use]
-pub(super) fn premultiplied(color: framelane_model::composition::Rgba) -> [u8; 4] {
+pub(super) fn premultiplied(color: framelane_composition::Rgba) -> [u8; 4] {
     let by_alpha = |channel: u8| {
         let product = u16::from(channel) * u16::from(color.a);
         u8::try_from((product + 127) / 255).expect("a product of two fractions is a fraction")

@@ -5,9 +5,9 @@
 
 use std::ops::Range;
 
+use framelane_composition::{RedactStyle, Rgba};
 use framelane_media::{Frame, PixelFormat, PlaneBuffer, Window};
-use framelane_model::composition::{RedactStyle, Rgba};
-use framelane_model::scene::{HiddenRegion, Rect};
+use framelane_timeline::scene::{HiddenRegion, Rect};
 
 use crate::RenderError;
 use crate::pixels::{has_planes, index, plane_size, round_to_byte, row, whole};

@@ -1,6 +1,6 @@
 //! The resolution of a source that a frame needs. It depends on the layer alone, so equal scenes still give equal pixels.
 
-use framelane_model::scene::Layer;
+use framelane_timeline::scene::Layer;
 
 use crate::{Picture, offscreen, rgba_frame};
 
@@ -22,7 +22,7 @@ pub fn shown_size(layer: &Layer) -> Option<(f64, f64)> {
 
 #[cfg(test)]
 mod tests {
-    use framelane_model::scene::Homography;
+    use framelane_timeline::scene::Homography;
     use shaders::raster::Pass;
 
     use super::*;

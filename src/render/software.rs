@@ -22,8 +22,8 @@ mod tests {
     use super::*;
     use crate::testing::layer;
     use crate::{PixelRect, reference, rgba_frame};
-    use framelane_model::composition::Rgba;
-    use framelane_model::scene::{Homography, Layer, Node, Rect, Scene};
+    use framelane_composition::Rgba;
+    use framelane_timeline::scene::{Homography, Layer, Node, Rect, Scene};
 
     /// A picture of coloured noise.
     fn picture(width: u32, height: u32, seed: u32, area: Rect) -> Picture {

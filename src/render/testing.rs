@@ -2,8 +2,8 @@
 
 use framelane_types::Digest;
 
-use framelane_model::composition::Rgba;
-use framelane_model::scene::{Content, Homography, Layer, Node, Scene};
+use framelane_composition::Rgba;
+use framelane_timeline::scene::{Content, Homography, Layer, Node, Scene};
 
 /// What moves everything by so many pixels.
 pub(crate) fn shift(e: f64, f: f64) -> Homography {

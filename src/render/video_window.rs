@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use framelane_media::{Frame, PixelFormat, Window, WindowAxis};
-use framelane_model::scene::{Content, Layer, Rect, Scene};
+use framelane_timeline::scene::{Content, Layer, Rect, Scene};
 
 use crate::geometry::Placement;
 use crate::offscreen::{self, Offscreen};

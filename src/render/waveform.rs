@@ -3,8 +3,8 @@
 use std::f64::consts::TAU;
 use std::sync::LazyLock;
 
-use framelane_model::composition::{PathData, WaveformStyle};
-use framelane_model::scene::Wave;
+use framelane_composition::{PathData, WaveformStyle};
+use framelane_timeline::scene::Wave;
 use kurbo::{BezPath, Cap, Join, RoundedRect, Shape as _, Stroke, StrokeOpts};
 
 /// Samples of an analysis window: 43 ms.

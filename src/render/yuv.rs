@@ -6,7 +6,7 @@ use shaders::programs::planes::cpu::{ColorMatrix, RGB_TO_BT709};
 
 use super::pixels::{i420_frame, index, row};
 use framelane_media::{Frame, luma_and_differences};
-use framelane_model::timeline::{Matrix, YuvColor};
+use framelane_timeline::{Matrix, YuvColor};
 
 /// The weights of red and blue in luma.
 #[must_use]

@@ -5,7 +5,7 @@ mod listener;
 pub(super) mod node_differences;
 mod observer;
 mod secrets;
-mod workbooks;
+pub mod workbooks;
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -27,7 +27,6 @@ pub(crate) use observer::{ProcessObserver, node_details, sights};
 pub(crate) use secrets::{
     accept_each_other, existing_sealer, rotate_signing_key, sealer, secret_ids,
 };
-pub use workbooks::ChildConverter;
 
 /// The sockets of a process's HTTP APIs.
 #[derive(Debug)]

@@ -1,8 +1,8 @@
 //! `YuNet` on ONNX Runtime.
 
 use anyhow::Context as _;
-use framelane_model::faces::Face;
-use framelane_model::faces::yunet::{self, Grid, SIDE, STRIDES};
+use framelane_timeline::faces::Face;
+use framelane_timeline::faces::yunet::{self, Grid, SIDE, STRIDES};
 use ort::session::Session;
 use ort::value::Tensor;
 

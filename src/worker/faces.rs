@@ -6,8 +6,8 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use cluster::model::{Digest, Failure};
-use framelane_model::faces::yunet::SIDE;
-use framelane_model::faces::{Analysis, Face, Sample, Section, THUMBNAIL, scan};
+use framelane_timeline::faces::yunet::SIDE;
+use framelane_timeline::faces::{Analysis, Face, Sample, Section, THUMBNAIL, scan};
 
 use super::child::Run;
 use super::face_detector::Detector;

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use cluster::model::Failure;
-use framelane_model::timeline::{Decision, Tail};
+use framelane_timeline::{Decision, Tail};
 
 use super::child::Run;
 use super::prepare::Probed;
@@ -72,7 +72,8 @@ fn decide_once(
             .entry(tail)
             .or_insert_with(|| measure(tail))
     };
-    late.decide(
+    framelane_timeline::decide_late_values(
+        late,
         probed.composition.clone(),
         &probed.infos,
         &probed.speech,

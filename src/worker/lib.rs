@@ -8,7 +8,6 @@
 //! - `tools`, `prepare`, `segment`, `audio`, `finish`, `ingest`: what it does, one file or directory a task kind.
 //! - [`sandbox`]: what that process takes away from itself first.
 //! - [`program`]: which file worker processes are started from.
-//! - [`workbook`]: the child process that converts an Excel workbook, for the edge and the CLI.
 //! - [`fingerprint`]: what the output of a node depends on; `golden`: the render that shows it.
 
 mod audio;
@@ -56,14 +55,14 @@ mod test_clip;
 mod tests;
 mod tools;
 mod trial;
-pub mod workbook;
 mod wrong_kind;
 
+use framelane_composition::{self as composition, output};
 use framelane_media as media;
-use framelane_model::{composition, output, plan, scene, timeline};
 use framelane_render as render;
 use framelane_store as store;
 use framelane_telemetry as telemetry;
+use framelane_timeline::{self as timeline, plan, scene};
 
 pub use difference::Difference;
 pub use host::{Bucket, Host, HostSettings};

@@ -5,8 +5,8 @@ use std::collections::btree_map::{BTreeMap, Entry};
 use std::fs;
 
 use cluster::model::{Digest, Failure};
-use framelane_model::speech::{Remainder, Verdict};
-use framelane_model::timeline::Unheard;
+use framelane_timeline::Unheard;
+use framelane_timeline::speech::{Remainder, Verdict};
 
 use super::child::Run;
 use super::failure;

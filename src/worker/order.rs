@@ -8,8 +8,8 @@ use cluster::model::{Digest, ObjectRef, PlanFacts};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use framelane_model::faces::Section;
-use framelane_model::speech::{Chunk, Speech};
+use framelane_timeline::faces::Section;
+use framelane_timeline::speech::{Chunk, Speech};
 
 use crate::composition::time::MediaTime;
 use crate::composition::{Composition, LateRequest, SourceKind, SourceUse, Warning};

@@ -28,7 +28,7 @@ use crate::timeline::{
     LayoutCache, MixPlan, Resolver, Source, TextBlock, TextMeasure, Timeline, speech_tracks,
     subtitles, unheard,
 };
-use framelane_model::speech::{Speech, Timing};
+use framelane_timeline::speech::{Speech, Timing};
 
 /// A composition whose sources are probed. The other fields are as in [`Known`].
 #[derive(Clone)]
@@ -320,8 +320,14 @@ pub(super) fn prepare(
         .check_warnings(&mut known.warnings)
         .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
     if let Some(late) = late {
-        late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
-        known.warnings.extend(late.dropped_frames(&known.timeline));
+        framelane_timeline::drop_expected_warnings(
+            late,
+            &known.timeline.composition,
+            &mut known.warnings,
+        );
+        known
+            .warnings
+            .extend(framelane_timeline::dropped_frames(late, &known.timeline));
     }
     if let Some(made) = speech::instead_of_plan(
         &*tools.engine()?,

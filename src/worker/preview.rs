@@ -58,7 +58,7 @@ pub(super) fn preview(
         .caches
         .decoders
         .retain(|digest| is_step && is_source(digest));
-    let may_choose_frame = order.composition.may_choose_frame();
+    let may_choose_frame = framelane_timeline::may_choose_frame(&order.composition);
     let mut probed = probe_all(
         tools,
         order.composition,
@@ -104,8 +104,14 @@ pub(super) fn preview(
     known.timeline.composition.render_scale = drawn_scale;
     let mut corrections = applied_corrections(&request, &known.timeline);
     if let Some(late) = late {
-        late.drop_expected_warnings(&known.timeline.composition, &mut known.warnings);
-        known.warnings.extend(late.dropped_frames(&known.timeline));
+        framelane_timeline::drop_expected_warnings(
+            late,
+            &known.timeline.composition,
+            &mut known.warnings,
+        );
+        known
+            .warnings
+            .extend(framelane_timeline::dropped_frames(late, &known.timeline));
     }
     if order.is_proof {
         let damaged = proof::decode_images(tools, &known, run)?;

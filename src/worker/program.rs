@@ -38,7 +38,7 @@ pub enum AskError {
 }
 
 /// `program worker FLAG`, with `environment` and nothing else of this process's. Dropping its child kills it.
-pub(super) fn command(program: &Path, flag: &str, environment: Vec<(String, String)>) -> Command {
+pub fn command(program: &Path, flag: &str, environment: Vec<(String, String)>) -> Command {
     let mut command = Command::new(program);
     command
         .arg0(NAME)
@@ -50,7 +50,7 @@ pub(super) fn command(program: &Path, flag: &str, environment: Vec<(String, Stri
 }
 
 /// Reads at most `max` bytes of a child's output, and closes the pipe.
-pub(super) async fn bounded(pipe: Option<impl AsyncRead + Unpin>, max: u64) -> Vec<u8> {
+pub async fn bounded(pipe: Option<impl AsyncRead + Unpin>, max: u64) -> Vec<u8> {
     let mut bytes = Vec::new();
     if let Some(pipe) = pipe {
         // What came before an error is all there is.

@@ -266,7 +266,7 @@ fn own_variables() -> impl Iterator<Item = (String, String)> {
 }
 
 /// The variables of this process that every child gets. They hold no secrets.
-pub(super) fn inherited_variables() -> Vec<(String, String)> {
+pub fn inherited_variables() -> Vec<(String, String)> {
     own_variables()
         .filter(|(name, _)| is_inherited(name))
         .collect()

@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use cluster::model::{Digest, Failure};
-use framelane_model::speech::{Chunk, Span, Speech};
+use framelane_timeline::speech::{Chunk, Span, Speech};
 
 use super::child::Run;
 use super::failure;

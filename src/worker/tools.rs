@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::model::{Digest, Failure};
-use framelane_model::capability::Capability;
-use framelane_model::faces::Analysis;
+use framelane_composition::capability::Capability;
+use framelane_timeline::faces::Analysis;
 use sha2::{Digest as _, Sha256};
 
 use super::caches::WorkspaceCaches;

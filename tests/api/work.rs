@@ -10,7 +10,7 @@ use cluster::model::{
     ObjectKey, ObjectRef, PlanFacts, Roles, Stage, TaskKind, TaskOutput, TaskRef,
 };
 use framelane::store::{ObjectStore, keys};
-use framelane_model::speech::{PROVIDER_CHARACTERS, SPEAK};
+use framelane_timeline::speech::{PROVIDER_CHARACTERS, SPEAK};
 
 use super::world::{START, World};
 

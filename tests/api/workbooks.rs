@@ -9,9 +9,8 @@ use std::time::Duration;
 use axum::http::Request;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use framelane::edge::WorkbookConverter;
-use framelane::roles::edge::ChildConverter;
-use framelane::worker::workbook::Converter;
-use framelane_model::template::{SheetCsv, SheetOptions, WorkbookError};
+use framelane::roles::edge::workbooks::Converter;
+use framelane_template::{SheetCsv, SheetOptions, WorkbookError};
 use futures::future::{BoxFuture, join_all};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
@@ -43,7 +42,7 @@ impl WorkbookConverter for Conversions {
             let running = self.running.fetch_add(1, Ordering::Relaxed) + 1;
             self.peak.fetch_max(running, Ordering::Relaxed);
             let program = self.wrapper.get().map_or(binary(), PathBuf::as_path);
-            let converter = ChildConverter(Converter::new(program));
+            let converter = Converter::new(program);
             let conversion = converter.to_csv(file, options).await;
             self.running.fetch_sub(1, Ordering::Relaxed);
             conversion

@@ -87,4 +87,4 @@ def measure(server: Server, only: list[str], output: Path) -> None:
         items = {name: cost / budget for cost, name in costs if name.startswith(CATALOGUE)}
         print(f"\nMedian of the {len(items)} catalogue items: {median(items.values()):.2f}")
         lines = (f"{name}\t{cost:.2f}\n" for name, cost in sorted(items.items()))
-        (ROOT / "src/model/plan/costs.tsv").write_text("".join(lines))
+        (ROOT / "src/timeline/plan/costs.tsv").write_text("".join(lines))

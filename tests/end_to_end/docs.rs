@@ -9,7 +9,7 @@ use chaos::measure::probe;
 use chaos::origin::Origin;
 use chaos::receiver::Receiver;
 use framelane::composition::{Dialect, Limits, validate_request};
-use framelane_model::template::{Missing, Template};
+use framelane_template::{Missing, Template};
 use serde_json::{Value, json};
 use tokio::process::Command;
 

@@ -1,7 +1,7 @@
 //! Expands templates with arbitrary expressions and values.
 
-use framelane_model::composition::Dialect;
-use framelane_model::template::{Choices, Missing, Template, Values};
+use framelane_composition::Dialect;
+use framelane_template::{Choices, Missing, Template, Values};
 use serde_json::json;
 
 /// A grammar of expressions that mostly pass the type check: `N` is a number, `S` a string, `L` a list, `A` any of them.

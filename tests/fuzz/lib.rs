@@ -11,21 +11,19 @@ mod seeded;
 
 use std::sync::LazyLock;
 
+use framelane_composition::time::FrameIndex;
+use framelane_composition::{Dialect, ElementKind, Json, Limits, SourceKind, TextStyle, validate};
 use framelane_media::bitstream;
 use framelane_media::bitstream::avc::{BT709, IdrFrames, ParameterSets, Rewriter};
 use framelane_media::container::{self, Codec, Input, Packets, TrackKind};
 use framelane_media::presentation::{origin, present};
 use framelane_media::sound::{entry, pieces};
 use framelane_media::{FrameTable, MediaInfo, VideoInfo, YuvColor};
-use framelane_model::composition::time::FrameIndex;
-use framelane_model::composition::{
-    Dialect, ElementKind, Json, Limits, SourceKind, TextStyle, validate,
-};
-use framelane_model::plan::{Plan, RequestObject};
-use framelane_model::scene::Rect;
-use framelane_model::template::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
-use framelane_model::timeline::{FakeMeasure, Source, TextBlock, Timeline, subtitles};
 use framelane_render::text::{Drawing, TextEngine};
+use framelane_template::{Missing, Reading, Row, RowOptions, RowSource, Template, Values};
+use framelane_timeline::plan::{Plan, RequestObject};
+use framelane_timeline::scene::Rect;
+use framelane_timeline::{FakeMeasure, Source, TextBlock, Timeline, subtitles};
 use framelane_types::{Digest, FrameRate};
 
 pub use expressions::expansions;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use framelane_model::composition::Utterance;
+use framelane_composition::Utterance;
 
 /// Parses a script. A local voice and a provider get the same words, and every pause is within its request.
 pub fn utterances(bytes: &[u8]) {
@@ -16,7 +16,7 @@ pub fn utterances(bytes: &[u8]) {
             markup: Some(true),
         };
         let mut shown = Vec::new();
-        for request in utterance.requests() {
+        for request in framelane_timeline::speech::synthesis_requests(&utterance) {
             assert!(
                 request
                     .pauses

@@ -1,8 +1,8 @@
 //! Text with `marquee`.
 
-use framelane_model::composition::{Json, Limits, validate};
-use framelane_model::timeline::layout_warnings;
+use framelane_composition::{Json, Limits, validate};
 use framelane_render::text::TextEngine;
+use framelane_timeline::layout_warnings;
 use serde_json::{Value, json};
 
 use super::{canvas, frame, on_all_backends, with};

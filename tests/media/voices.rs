@@ -5,7 +5,7 @@ use std::path::Path;
 use framelane::media::{MediaEngine as _, MixClip, MixPlan, speech};
 use framelane::output::SoundCodec;
 use framelane::timeline::MixDuck;
-use framelane_model::speech::{Remainder, Verdict};
+use framelane_timeline::speech::{Remainder, Verdict};
 
 use super::engine;
 use super::sound::whole;

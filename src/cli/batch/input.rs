@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use framelane_model::capability::SpeechUse;
-use framelane_model::template::{
+use framelane_composition::capability::SpeechUse;
+use framelane_template::{
     Extreme, FileName, Included, InvalidRows, Missing, Packed, Reading, Row, RowOptions, RowSource,
     Spelling, Table, Template, Triage, Values, number_duplicates,
 };

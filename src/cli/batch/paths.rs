@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use framelane_model::template::{
+use framelane_template::{
     Declarations, MediaField, Missing, Spelling, Template, Values, media_fields,
 };
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
-use framelane_model::template::{Table, manifest_line};
+use framelane_template::{Table, manifest_line};
 use serde_json::{Value, json};
 
 use super::input::Input;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context as _;
-use framelane_model::template::row_index;
+use framelane_template::row_index;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 

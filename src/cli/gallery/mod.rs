@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
-use framelane_model::capability::SpeechUse;
+use framelane_composition::capability::SpeechUse;
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-// Generated from src/model/composition/warning_codes.rs by its tests.
+// Generated from src/composition/warning_codes.rs by its tests.
 export const WARNING_SEVERITIES = new Map<string, "warning" | "note">([
   ["speech_cut_off", "warning"],
   ["words_unspoken", "warning"],

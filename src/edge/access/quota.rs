@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use cluster::State;
 use cluster::model::{Day, LogTime};
-use framelane_model::speech::PROVIDER_CHARACTERS;
+use framelane_timeline::speech::PROVIDER_CHARACTERS;
 
 use super::cost::Cost;
 use crate::context::Shared;

@@ -31,7 +31,7 @@ impl BatchCost {
         let requests = composition
             .utterances()
             .filter(|(_, utterance)| !utterance.is_local())
-            .flat_map(|(_, utterance)| utterance.requests());
+            .flat_map(|(_, utterance)| framelane_timeline::speech::synthesis_requests(utterance));
         for request in requests {
             let digest = request.digest();
             if !self.texts.contains(&digest) {

@@ -10,7 +10,7 @@ use axum::response::Response;
 use cluster::command::{NewReader, Outcome, Rejection};
 use cluster::model::{BatchId, JobId, NewBatch, ObjectKey, ObjectRef};
 use cluster::state::MAX_OPEN_BATCHES;
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 use serde::Serialize;
 use utoipa::ToSchema;
 

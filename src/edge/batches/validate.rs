@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use cluster::model::{AssetId, JobId};
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 
 use super::cost::BatchCost;
 use super::draft::{Draft, MAX_BYTES};

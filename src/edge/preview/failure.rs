@@ -1,6 +1,6 @@
 //! The response to a preview that could not be drawn.
 
-use framelane_model::preview::PreviewError;
+use framelane_timeline::preview::PreviewError;
 
 use crate::error::{ApiError, Code};
 

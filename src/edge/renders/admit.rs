@@ -10,7 +10,7 @@ use cluster::model::{
     ObjectKey, Origin, Submission,
 };
 use cluster::state::Job;
-use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
+use framelane_composition::capability::{Capability, REMOVE_BACKGROUND};
 
 use crate::accepted::AcceptedRequest;
 use crate::access::{ComingRender, Cost, reserve};

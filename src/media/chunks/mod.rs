@@ -9,8 +9,8 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use framelane_model::output::{SAMPLE_RATE, SoundCodec};
-use framelane_model::plan::MixChunk;
+use framelane_composition::output::{SAMPLE_RATE, SoundCodec};
+use framelane_timeline::plan::MixChunk;
 use serde::{Deserialize, Serialize};
 
 use self::normalize::Normalizer;

@@ -4,7 +4,7 @@ use std::io;
 use std::ops::Range;
 use std::path::PathBuf;
 
-use framelane_model::output::SoundCodec;
+use framelane_composition::output::SoundCodec;
 
 use super::Encode;
 use super::summary::Summaries;

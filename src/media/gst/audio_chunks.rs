@@ -6,8 +6,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use framelane_model::output::{Container, SoundCodec};
-use framelane_model::plan::MixChunk;
+use framelane_composition::output::{Container, SoundCodec};
+use framelane_timeline::plan::MixChunk;
 
 use super::audio_decode::AudioReader;
 use super::mixer::Mixer;

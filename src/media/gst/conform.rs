@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use framelane_model::plan::SegmentClass;
+use framelane_timeline::plan::SegmentClass;
 
 use super::encode::SegmentWriter;
 use super::encoders::h264;

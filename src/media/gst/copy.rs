@@ -12,8 +12,8 @@ use crate::bitstream::avc::{BT601, BT709, ParameterSets};
 use crate::container::{Clock, Codec, Input, Packets};
 use crate::pixels::{Layout, decide};
 use crate::{EncodeSettings, EncodedSegment, MediaError, MixClip, sound};
-use framelane_model::output::{Container, SoundCodec};
-use framelane_model::timeline::Matrix;
+use framelane_composition::output::{Container, SoundCodec};
+use framelane_timeline::Matrix;
 use framelane_types::{FrameRange, FrameRate};
 
 /// Samples in an AAC-LC packet.

@@ -23,8 +23,8 @@ use super::property::set;
 use super::repeats::{self, Distinct};
 use super::scratch::Scratch;
 use super::selected::SelectedEncoder;
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::{Coding, Container, VideoCodec};
+use framelane_composition::output::{Coding, Container, VideoCodec};
+use framelane_composition::time::FrameRate;
 
 /// Pictures that may wait for the encoder.
 const AHEAD: usize = 2;

@@ -6,7 +6,7 @@ use std::io::{self, BufWriter, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use framelane_model::output::SoundCodec;
+use framelane_composition::output::SoundCodec;
 use framelane_types::disk_space::DiskSpace;
 
 use super::GstEngine;

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use framelane_model::timeline::SAMPLE_RATE;
+use framelane_timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 
 use super::super::sound::automation::{Ducker, WINDOW, apply_volume, levels};

@@ -45,8 +45,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use framelane_model::output::{Container, SoundCodec, VideoCodec};
-use framelane_model::plan::SegmentClass;
+use framelane_composition::output::{Container, SoundCodec, VideoCodec};
+use framelane_timeline::plan::SegmentClass;
 use framelane_types::{FrameRange, FrameRate};
 
 use self::selected::{SelectedDecoder, SelectedEncoder};

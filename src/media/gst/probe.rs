@@ -18,8 +18,8 @@ use super::packets::{Feeding, Part};
 use super::pictures::Decoded;
 use super::sounds;
 use super::stream::Stream;
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::Notice;
+use framelane_composition::WarningCode;
+use framelane_timeline::Notice;
 
 /// Pictures that may be decoded until one comes out.
 const TRIES: usize = 3;

@@ -15,7 +15,7 @@ use super::moov::{self, Intended, Priming, VideoTrack};
 use super::property::set;
 use super::scratch::Scratch;
 use crate::{EncodeSettings, EncodedSegment, MediaError};
-use framelane_model::output::Container;
+use framelane_composition::output::Container;
 use framelane_types::FrameRate;
 
 /// Packets that may wait for the muxer.

@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use framelane_model::output::VideoCodec;
+use framelane_composition::output::VideoCodec;
 use gstreamer as gst;
 use gstreamer::prelude::*;
 

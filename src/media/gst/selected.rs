@@ -2,7 +2,7 @@
 //!
 //! Their factories are held here, so they stay usable without being on the allowlist of every process.
 
-use framelane_model::output::VideoCodec;
+use framelane_composition::output::VideoCodec;
 use gstreamer as gst;
 use gstreamer::prelude::*;
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use framelane_model::output::VideoCodec;
+use framelane_composition::output::VideoCodec;
 
 use super::decode::VideoReader;
 use super::opened::Opened;

@@ -16,7 +16,7 @@ use super::moov::{self, Intended, Priming, SOUND_RATE};
 use super::property::{set, set_any};
 use super::scratch::Scratch;
 use crate::chunks::Encode;
-use framelane_model::output::{Container, SoundCodec};
+use framelane_composition::output::{Container, SoundCodec};
 
 /// Buffers that may wait for the encoder.
 const AHEAD: usize = 20;

@@ -238,7 +238,7 @@ fn interleave_halves<T: Copy>(samples: &[T], out: &mut [T]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use framelane_model::timeline::YuvColor;
+    use framelane_timeline::YuvColor;
 
     /// 4 × 2 luma numbered from 0, chroma 2 × 1.
     fn numbered() -> Frame {

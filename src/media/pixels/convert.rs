@@ -7,7 +7,7 @@ use super::Native;
 use super::decide::ColorDecision;
 use super::rows::{self, Row};
 use crate::{Frame, MediaError, PixelFormat, Plane, PlaneBuffer};
-use framelane_model::timeline::{Matrix, YuvColor};
+use framelane_timeline::{Matrix, YuvColor};
 
 /// The picture as a frame.
 ///

@@ -7,7 +7,7 @@ use super::Layout;
 use super::tone::Lut;
 use crate::bitstream::{Chroma, Coded};
 use crate::container::{ColorTags, LightLevels};
-use framelane_model::timeline::{Matrix, YuvColor};
+use framelane_timeline::{Matrix, YuvColor};
 
 /// Untagged pictures of at least this many lines are taken for BT.709.
 const HD_LINES: u32 = 720;

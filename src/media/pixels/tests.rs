@@ -8,7 +8,7 @@
 use super::*;
 use crate::PixelFormat;
 use crate::container::ColorTags;
-use framelane_model::timeline::Matrix;
+use framelane_timeline::Matrix;
 
 const COLORS: [[f64; 3]; 7] = [
     [200.0, 80.0, 40.0],

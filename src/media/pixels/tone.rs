@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use framelane_model::timeline::Matrix;
+use framelane_timeline::Matrix;
 use shaders::cpu::simd::{max, min, saturate, to_int};
 
 use super::decide::{ColorDecision, Curve};

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use super::Scale;
 use crate::container::{Packet, Track};
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::Notice;
+use framelane_composition::WarningCode;
+use framelane_timeline::Notice;
 
 /// A rate is constant when so many of a hundred distances are the usual one.
 const CONSTANT: usize = 95;

@@ -185,11 +185,10 @@ fn an_empty_edit_amid_others_shows_nothing_unless_it_is_short() {
         present(&track(film(90), Some(edits)), Moment::ZERO, false).expect("presented")
     };
     let at = |shown: &Presentation, ms: i128| {
-        let time = framelane_model::composition::time::MediaTime::new(ms, 1000);
-        shown.table.at(
-            time,
-            (framelane_model::composition::time::MediaTime::ZERO, time),
-        )
+        let time = framelane_composition::time::MediaTime::new(ms, 1000);
+        shown
+            .table
+            .at(time, (framelane_composition::time::MediaTime::ZERO, time))
     };
     let long = with_gap(500);
     assert_eq!(at(&long, 90), Some(2));

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use framelane_model::composition::Keyframe;
-use framelane_model::timeline::{MixDuck, SAMPLE_RATE};
+use framelane_composition::Keyframe;
+use framelane_timeline::{MixDuck, SAMPLE_RATE};
 use serde::{Deserialize, Serialize};
 
 use super::Stereo;

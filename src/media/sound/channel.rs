@@ -1,6 +1,6 @@
 //! Plays one channel of a source, or the average of both, on both sides.
 
-use framelane_model::composition::AudioChannel;
+use framelane_composition::AudioChannel;
 
 use super::{SoundStream, Stereo};
 use crate::MediaError;

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use framelane_model::timeline::MixDenoise;
+use framelane_timeline::MixDenoise;
 use nnnoiseless::DenoiseState;
 
 use super::{SoundStream, Stereo};

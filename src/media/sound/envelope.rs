@@ -1,6 +1,6 @@
 //! How loud a clip is at each of its samples.
 
-use framelane_model::timeline::MixClip;
+use framelane_timeline::MixClip;
 
 /// The factor for sample `at` of a clip: its gain times its fades, which multiply where they
 /// overlap. Exactly 1 where the gain is 1 and no fade is under way.

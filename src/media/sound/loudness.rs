@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use std::ops::Range;
 
 use ebur128::{EbuR128, Mode};
-use framelane_model::timeline::SAMPLE_RATE;
+use framelane_timeline::SAMPLE_RATE;
 use serde::{Deserialize, Serialize};
 
 use super::Stereo;

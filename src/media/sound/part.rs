@@ -5,8 +5,8 @@ use num_rational::Ratio;
 use super::super::MediaError;
 use super::joint::{Joint, NEAR};
 use super::{SoundStream, Stereo};
-use framelane_model::composition::time::MediaTime;
-use framelane_model::timeline::SAMPLE_RATE;
+use framelane_composition::time::MediaTime;
+use framelane_timeline::SAMPLE_RATE;
 
 /// Parts of at most so many samples are kept when they repeat: 2 s. Longer ones are decoded again.
 const KEPT: usize = 96_000;

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::f64::consts::PI;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use framelane_model::timeline::SAMPLE_RATE;
+use framelane_timeline::SAMPLE_RATE;
 use num_rational::Ratio;
 use shaders::cpu::simd::{lerp, single};
 use shaders::simd;

@@ -17,8 +17,8 @@ use num_rational::Ratio;
 use super::super::MediaError;
 use super::transients::{LATENCY, Transients};
 use super::{SoundStream, Stereo};
-use framelane_model::composition::time::MediaTime;
-use framelane_model::timeline::SAMPLE_RATE;
+use framelane_composition::time::MediaTime;
+use framelane_timeline::SAMPLE_RATE;
 
 /// Samples between the centres of two frames in the output, and half the length of a frame: 15 ms.
 const HOP: usize = 720;

@@ -1,7 +1,7 @@
 //! Tells a voice from music. Silero alone takes much singing for speech, so the level counts too: that of speech falls
 //! between syllables, while an accompaniment holds it up.
 
-use framelane_model::speech::Verdict;
+use framelane_timeline::speech::Verdict;
 use silero_vad_crs::{DEFAULT_CHUNK_SAMPLES as WINDOW, SileroVad, SileroVadError};
 
 use super::detector::amplified;

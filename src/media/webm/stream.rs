@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use super::Piece;
 use crate::MediaError;
 use crate::container::{Codec, Contents, Detail, Input, Packets, Track, TrackKind, read};
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::{Coding, VideoCodec};
+use framelane_composition::output::{Coding, VideoCodec};
+use framelane_composition::time::FrameRate;
 
 /// Numbers of the tracks.
 const PICTURES: u64 = 1;

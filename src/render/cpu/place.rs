@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use framelane_media::PixelFormat;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use shaders::cpu::simd::single;
 use shaders::cpu::{Axis, Rows};
 use shaders::programs::blend::Mode;

@@ -3,7 +3,7 @@
 //! The reduced image keeps at least three texels per pixel. With fewer, the warp would soften text and turn fine stripes
 //! into moiré.
 
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 
 use crate::PixelRect;
 use crate::geometry::Placement;

@@ -1,7 +1,7 @@
 //! The motion blur of a layer that only moves, from bytes to bytes.
 
 use framelane_media::PlaneBuffer;
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 use shaders::filter::ShiftedMean;
 use shaders::raster::Pass;
 

@@ -1,6 +1,6 @@
 //! The shortcuts of warps and streaks against the plain kernels.
 
-use framelane_model::scene::{Homography, Layer, Rect};
+use framelane_timeline::scene::{Homography, Layer, Rect};
 use shaders::pose::Streak;
 use shaders::raster::Pass;
 

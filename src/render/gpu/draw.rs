@@ -10,7 +10,7 @@ use crate::change::PlacedFace;
 use crate::geometry::Placement;
 use crate::graph::Draw;
 use crate::offscreen::{Instance, Offscreen};
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 
 /// How a layer's texels are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

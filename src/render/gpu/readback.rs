@@ -10,7 +10,7 @@ use crate::pixels::{index, rgba_frame};
 use crate::yuv::even;
 use crate::{RenderError, Unfinished};
 use framelane_media::{Frame, PixelFormat, Plane};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 /// Luma samples a shader invocation converts across; rows are padded to whole blocks.
 const BLOCK: u32 = 8;

@@ -1,8 +1,8 @@
 //! The GPU's sampling shortcut: mip-mapped, with hardware filtering, and before the conversion to RGB.
 
 use framelane_media::PixelFormat;
-use framelane_model::scene::Homography;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
+use framelane_timeline::scene::Homography;
 use shaders::programs::reduce::{self, Reduce};
 use wgpu::TextureUsages;
 

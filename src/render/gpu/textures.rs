@@ -14,7 +14,7 @@ use crate::pixels::{has_planes, is_whole, plane_size};
 use crate::yuv::rgb_matrix;
 use crate::{Picture, RenderError};
 use framelane_media::{Frame, PixelFormat};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 /// Textures by picture ID.
 #[derive(Debug, Default)]

@@ -12,7 +12,7 @@ use super::gif::Gif;
 use super::webp::WebP;
 use crate::pixels::rgba_frame;
 use framelane_media::{Frame, FrameSource, MediaError};
-use framelane_model::timeline::FrameTable;
+use framelane_timeline::FrameTable;
 
 /// Most frames of an animation.
 pub(super) const MOST_FRAMES: usize = 100_000;

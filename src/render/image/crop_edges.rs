@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use framelane_media::Frame;
-use framelane_model::scene::Rect;
+use framelane_timeline::scene::Rect;
 
 use crate::pixels::{index, whole};
 

@@ -9,8 +9,8 @@ use std::io::Read as _;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::{MediaInfo, Notice};
+use framelane_composition::WarningCode;
+use framelane_timeline::{MediaInfo, Notice};
 use libheif_rs::{ColorPrimaries, HeifContext, ImageHandle, LibHeif, TransferCharacteristics};
 use moxcms::ColorProfile;
 

@@ -4,7 +4,7 @@
 //! because it aliases fine stripes.
 
 use bytes::Bytes;
-use framelane_model::scene::Layer;
+use framelane_timeline::scene::Layer;
 use shaders::cpu::{Axis, Rows};
 use shaders::programs::composite::cpu::{pack, unpack};
 use shaders::simd;

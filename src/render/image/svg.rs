@@ -35,10 +35,10 @@ use crate::pixels::rgba_frame;
 use crate::text::TextEngine;
 use context::Context;
 use fixed_strokes::FixedStrokes;
+use framelane_composition::charset::TextFile;
+use framelane_composition::{HanForms, WarningCode};
 use framelane_media::Frame;
-use framelane_model::charset::TextFile;
-use framelane_model::composition::{HanForms, WarningCode};
-use framelane_model::timeline::Notice;
+use framelane_timeline::Notice;
 use framelane_types::file_kind;
 use languages::Languages;
 

@@ -1,7 +1,7 @@
 //! The `.cube` format, in the Adobe and Resolve dialects.
 
-use framelane_model::composition::WarningCode;
-use framelane_model::timeline::Notice;
+use framelane_composition::WarningCode;
+use framelane_timeline::Notice;
 use shaders::programs::table::Table;
 
 use super::{LARGEST_CUBE, refused};

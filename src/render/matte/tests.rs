@@ -1,6 +1,6 @@
 //! Scenes with a known matte: a red disc on blue. The stand-in model sees red, coarsely.
 
-use framelane_model::scene::{Homography, Layer, Rect};
+use framelane_timeline::scene::{Homography, Layer, Rect};
 
 use super::*;
 use crate::rgba_frame;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use framelane_model::scene::{Layer, Rect};
+use framelane_timeline::scene::{Layer, Rect};
 
 use super::map::{Part, Size};
 use crate::pixels::whole;

@@ -1,6 +1,6 @@
 //! A layer without its shadow, and without the margin that only the shadow needs.
 
-use framelane_model::scene::Rect;
+use framelane_timeline::scene::Rect;
 use shaders::raster::Pass;
 
 use super::{Offscreen, crop_to_canvas};

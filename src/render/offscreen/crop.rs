@@ -1,7 +1,7 @@
 //! Crops the stages of a layer that is larger than the canvas, so that only its visible part costs memory and time. The
 //! visible pixels stay the same, but for rounding.
 
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 use shaders::filter::{Filter, Kind};
 use shaders::programs::blur::deviation_of_boxes;
 use shaders::raster::Pass;

@@ -1,6 +1,6 @@
 //! The last stages of a layer: the blur, glitch or tiles of its motions.
 
-use framelane_model::scene::{Homography, Rect};
+use framelane_timeline::scene::{Homography, Rect};
 use shaders::pose::{Breakup, Distortion};
 use shaders::raster::Pass;
 

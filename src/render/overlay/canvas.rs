@@ -1,7 +1,7 @@
 //! The frame that overlays are blended into.
 
 use framelane_media::{Frame, PixelFormat, PlaneBuffer};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use shaders::cpu::simd::to_code;
 use shaders::programs::planes::cpu::RGB_TO_BT709;
 

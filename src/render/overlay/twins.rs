@@ -1,7 +1,7 @@
 //! Sparse overlays and stencils against the dense overlay of the same pixels.
 
 use framelane_media::Frame;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use proptest::prelude::*;
 use shaders::cpu::Rows;
 use shaders::cpu::simd::with_baseline;

@@ -1,7 +1,7 @@
 //! A photo that pans or zooms within corners, a border and a shadow. These are linear in the photo's colours, so they
 //! are drawn once around black, and each frame only adds the photo through a matte.
 
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 use shaders::catalogue::MaskMode;
 use shaders::programs::frame::Border;
 use shaders::raster::Pass;

@@ -24,7 +24,7 @@ mod video;
 use std::collections::BTreeMap;
 
 use framelane_media::{Frame, Plane};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use shaders::catalogue::MaskMode;
 use shaders::cpu::simd::single;
 use shaders::programs::ramp::Shape;

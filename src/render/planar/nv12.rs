@@ -1,7 +1,7 @@
 //! Overlays on untouched NV12 video, for an encoder that takes NV12. The video's chroma stays interleaved.
 
 use framelane_media::Frame;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 use super::{PlanarCompositor, dissolve, splice, video};
 use crate::graph::Draw;

@@ -2,7 +2,7 @@
 //! caster is an overlay of its own, without the shadow's margin. They are merged before the layer fades, so the shadow
 //! never shows through its caster.
 
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 use shaders::raster::Pass;
 
 use super::PlanarCompositor;

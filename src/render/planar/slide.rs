@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use framelane_media::{Plane, PlaneBuffer};
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 use shaders::cpu::Rows;
 use shaders::programs::planes::cpu::{RGB_TO_BT709, store_component};
 use shaders::simd;

@@ -1,7 +1,7 @@
 //! Transparent nested scenes that need no isolation, such as a camera that zooms. Source-over is associative, so their
 //! draws go straight into the parent's planes, and no RGBA canvas is drawn and converted.
 
-use framelane_model::scene::Homography;
+use framelane_timeline::scene::Homography;
 
 use crate::graph::{Draw, Source};
 use crate::occlusion::is_opaque;

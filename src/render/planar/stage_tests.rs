@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use framelane_model::composition::Rgba;
-use framelane_model::output::Coding;
-use framelane_model::scene::{Decoration, Homography, Layer, Rect, Scene, Shadow};
+use framelane_composition::Rgba;
+use framelane_composition::output::Coding;
+use framelane_timeline::scene::{Decoration, Homography, Layer, Rect, Scene, Shadow};
 use shaders::catalogue::Backdrop;
 use shaders::cpu::simd::with_baseline;
 use shaders::pose::Distortion;

@@ -1,6 +1,6 @@
 //! The shortcuts of the planar compositor against its plain paths.
 
-use framelane_model::scene::{Homography, Layer};
+use framelane_timeline::scene::{Homography, Layer};
 
 use super::*;
 use crate::pixels::rgba_frame;
@@ -135,8 +135,8 @@ fn a_cached_panel_follows_a_dot_that_passes_below_it() {
 
 #[test]
 fn a_photo_that_zooms_within_its_decoration_matches_the_plain_path() {
-    use framelane_model::composition::Rgba;
-    use framelane_model::scene::{Decoration, Shadow};
+    use framelane_composition::Rgba;
+    use framelane_timeline::scene::{Decoration, Shadow};
 
     let color = Rgba {
         r: 250,

@@ -1,7 +1,7 @@
 //! Upright video that is only cropped, scaled, placed or blurred: Y, U and V are filtered separately.
 
 use framelane_media::{Frame, PixelFormat, Plane, PlaneBuffer};
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 use shaders::cpu::{Axis, Rows};
 use shaders::programs::blur::deviation_of_boxes;
 use shaders::programs::planes::cpu::{convert_chroma, convert_luma, store};

@@ -1,5 +1,5 @@
 use framelane_media::{Plane, WindowAxis};
-use framelane_model::timeline::{Matrix, YuvColor};
+use framelane_timeline::{Matrix, YuvColor};
 
 use super::*;
 use crate::pixels::{i420_frame, rgba_frame};

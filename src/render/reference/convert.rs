@@ -3,7 +3,7 @@
 use crate::pixels::{index, plane_size, rgba_frame, round_to_byte, row};
 use crate::yuv::coefficients;
 use framelane_media::Frame;
-use framelane_model::timeline::YuvColor;
+use framelane_timeline::YuvColor;
 
 /// Converts an I420 picture to opaque RGBA; chroma is interpolated bilinearly from where its
 /// samples lie.

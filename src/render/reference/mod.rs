@@ -12,7 +12,7 @@ use super::offscreen;
 use super::pixels::{index, lay_over, premultiplied, rgba_frame, row};
 use super::{Picture, PixelRect, RenderError, yuv};
 use framelane_media::{Frame, PixelFormat};
-use framelane_model::scene::{Change, Layer, Node, Scene};
+use framelane_timeline::scene::{Change, Layer, Node, Scene};
 use sample::Texels;
 
 /// A layer's colour is rounded to whole codes before it is blended. A little more than a half

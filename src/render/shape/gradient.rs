@@ -2,9 +2,7 @@
 
 use std::ops::Range;
 
-use framelane_model::composition::{
-    Gradient, GradientKind, Length, RadialGeometry, RadialSize, Rgba,
-};
+use framelane_composition::{Gradient, GradientKind, Length, RadialGeometry, RadialSize, Rgba};
 use kurbo::{Affine, Point, Vec2};
 use shaders::cpu::simd::{max, min, to_int};
 use shaders::simd;

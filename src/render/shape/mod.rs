@@ -11,9 +11,9 @@ mod tests;
 
 use std::sync::OnceLock;
 
+use framelane_composition::{Fill, FillRule, Rgba};
 use framelane_media::{Frame, PixelFormat};
-use framelane_model::composition::{self, Fill, FillRule, Rgba};
-use framelane_model::scene::{Graphic, Rect};
+use framelane_timeline::scene::{Graphic, Rect};
 use kurbo::{Affine, Shape as _};
 use resvg::tiny_skia::Transform;
 
@@ -142,7 +142,7 @@ pub(crate) fn has_distant_points(graphic: &Graphic, detail: f64) -> bool {
     let size = graphic
         .path
         .as_ref()
-        .and_then(composition::PathData::generated_size);
+        .and_then(framelane_composition::PathData::generated_size);
     size.is_some_and(|(width, height)| {
         width.max(height) * detail > MAX_SIDE || width * height * detail * detail > MAX_PIXELS
     })

@@ -1,7 +1,7 @@
 //! Path geometry: trimming, dashes and stroke outlines.
 
-use framelane_model::composition::{LineCap, LineJoin};
-use framelane_model::scene::{Graphic, Stroke, subpaths};
+use framelane_composition::{LineCap, LineJoin};
+use framelane_timeline::scene::{Graphic, Stroke, subpaths};
 use kurbo::{BezPath, ParamCurve as _, ParamCurveArclen as _, PathEl, PathSeg, Shape as _};
 use resvg::tiny_skia::{self, Path, PathBuilder, StrokeDash};
 

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use framelane_model::composition::{Fill, FillRule, Rgba};
+use framelane_composition::{Fill, FillRule, Rgba};
 use kurbo::Affine;
 use resvg::tiny_skia::Path;
 use shaders::simd;

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use framelane_model::composition::FillRule;
+use framelane_composition::FillRule;
 use kurbo::{Affine, Rect};
 use resvg::tiny_skia::Path;
 

@@ -1,8 +1,8 @@
 //! Shapes that are filled on the canvas at their real transform, without a raster.
 
+use framelane_composition::{Fill, FillRule, Rgba};
 use framelane_media::Frame;
-use framelane_model::composition::{Fill, FillRule, Rgba};
-use framelane_model::scene::{Camera, Decoration, Homography, Layer, Rect};
+use framelane_timeline::scene::{Camera, Decoration, Homography, Layer, Rect};
 use kurbo::{Affine, BezPath, Point, Shape as _};
 use resvg::tiny_skia::Path;
 

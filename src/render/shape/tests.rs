@@ -2,7 +2,7 @@
 
 use std::f64::consts::PI;
 
-use framelane_model::composition::FillRule;
+use framelane_composition::FillRule;
 use kurbo::{Affine, BezPath, Circle, Point, Shape as _};
 use proptest::prelude::*;
 

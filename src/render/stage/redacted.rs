@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use framelane_media::{Frame, Window};
-use framelane_model::scene::{HiddenRegion, Layer};
+use framelane_timeline::scene::{HiddenRegion, Layer};
 use framelane_types::Digest;
 
 use super::Stage;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use framelane_model::scene::{Layer, Scene};
+use framelane_timeline::scene::{Layer, Scene};
 
 use super::{fraction, id, nothing, window};
 use crate::pixels::index;

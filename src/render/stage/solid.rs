@@ -1,7 +1,7 @@
 //! What follows from a shape's paints and outline without a raster.
 
-use framelane_model::composition::{Fill, Rgba};
-use framelane_model::scene::{Layer, Rect};
+use framelane_composition::{Fill, Rgba};
+use framelane_timeline::scene::{Layer, Rect};
 
 use super::id;
 use crate::pixels::premultiplied;
@@ -51,8 +51,8 @@ pub(super) fn card(layer: &Layer) -> Option<Picture> {
 
 #[cfg(test)]
 mod tests {
-    use framelane_model::composition::{FillRule, PathData};
-    use framelane_model::scene::{Decoration, Graphic, Homography, Shadow};
+    use framelane_composition::{FillRule, PathData};
+    use framelane_timeline::scene::{Decoration, Graphic, Homography, Shadow};
     use kurbo::BezPath;
 
     use super::*;

@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use framelane_model::composition::HanForms;
-use framelane_model::scene::Rect;
+use framelane_composition::HanForms;
+use framelane_timeline::scene::Rect;
 use framelane_types::Digest;
 
 use super::still_cache::{Form, Key, StillCache, Value};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use framelane_media::Window;
-use framelane_model::scene::{Homography, Layer, Scene};
+use framelane_timeline::scene::{Homography, Layer, Scene};
 use shaders::raster::Pass;
 
 use super::still_cache::Form;

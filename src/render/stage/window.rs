@@ -1,8 +1,8 @@
 //! Chooses the part of a text that is rasterised, so that memory depends on the canvas and not on the text's length.
 
-use framelane_model::composition::TextStyle;
-use framelane_model::scene::{Decoration, Layer, Rect, Scene};
-use framelane_model::timeline::TextBlock;
+use framelane_composition::TextStyle;
+use framelane_timeline::TextBlock;
+use framelane_timeline::scene::{Decoration, Layer, Rect, Scene};
 
 /// Moving text up to this many pixels per side is rasterised once, as a whole.
 const MAX_WHOLE_SIDE: f64 = 4096.0;

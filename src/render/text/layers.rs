@@ -9,7 +9,7 @@ use shaders::simd;
 
 use super::raster::{Bounds, Stamp, lay_over, scaled, screen_row, shared_rows, source_over};
 use super::soften::Picture;
-use framelane_model::composition::Rgba;
+use framelane_composition::Rgba;
 
 /// Masks of one colour, which are painted as their union, and pictures.
 #[derive(Clone)]

@@ -7,7 +7,7 @@ use super::fonts::{FontId, Fonts, is_ignorable};
 use super::lines;
 use super::shape::{Paragraph, Plans, Shaped};
 use super::spans::Spans;
-use framelane_model::composition::{OverflowWrap, Rgba, TextAlign, TextStyle, TextWrap};
+use framelane_composition::{OverflowWrap, Rgba, TextAlign, TextStyle, TextWrap};
 
 /// One glyph, placed in pixels from the box's left edge and the block's top.
 #[derive(Debug, Clone, Copy, PartialEq)]

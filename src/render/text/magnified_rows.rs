@@ -1,6 +1,6 @@
 //! Baselines and line backgrounds of a text in a moving camera.
 
-use framelane_model::scene::BaselineGrid;
+use framelane_timeline::scene::BaselineGrid;
 
 use super::layout::{Glyph, narrow};
 

@@ -48,11 +48,11 @@ use spans::Spans;
 
 use super::pixels::rgba_frame;
 use super::{Part, RenderError};
+use framelane_composition::TextStyle;
+use framelane_composition::steps;
 use framelane_media::Frame;
-use framelane_model::composition::TextStyle;
-use framelane_model::scene::{BaselineGrid, Mark, Rect, TextSplit};
-use framelane_model::steps;
-use framelane_model::timeline::{TextBlock, TextMeasure};
+use framelane_timeline::scene::{BaselineGrid, Mark, Rect, TextSplit};
+use framelane_timeline::{TextBlock, TextMeasure};
 
 /// Pixels per em beyond which nothing is drawn: an outline's mask would fill the memory.
 const MAX_SIZE: f64 = 16_384.0;

@@ -9,12 +9,12 @@ use super::fonts::{Font, Fonts};
 use super::layout::Block;
 use super::paint;
 use super::raster::THICKER;
-use framelane_model::composition::TextStyle;
+use framelane_composition::TextStyle;
 
 /// The tangent of [`super::raster::SLANT`].
 const SHEAR: f32 = 0.249_328;
 
-/// As [`framelane_model::timeline::TextMeasure::painted`].
+/// As [`framelane_timeline::TextMeasure::painted`].
 pub(super) fn painted(fonts: &Fonts, style: &TextStyle, block: &Block) -> Option<[f64; 4]> {
     let mut extents = HashMap::new();
     let glyphs = block.glyphs.iter().filter_map(|glyph| {

@@ -6,8 +6,8 @@ use super::magnified_rows::MagnifiedRows;
 use super::raster::Bounds;
 use crate::geometry::overlap;
 use crate::pixels::round_to_byte;
-use framelane_model::composition::{BackgroundStyle, Rgba, TextDecoration, TextStyle};
-use framelane_model::scene::Mark;
+use framelane_composition::{BackgroundStyle, Rgba, TextDecoration, TextStyle};
+use framelane_timeline::scene::Mark;
 
 /// Radius of the corners behind a marked word in em, where none is given.
 const ROUND: f64 = 0.16;

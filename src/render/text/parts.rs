@@ -16,8 +16,8 @@ use super::words::{self, Scale};
 use super::{Drawing, distort, units};
 use crate::pixels::{rgba_frame, round_to_byte};
 use crate::{Part, PixelRect};
-use framelane_model::composition::{BackgroundStyle, MotionScope, TextStyle};
-use framelane_model::scene::{Rect, WordLook};
+use framelane_composition::{BackgroundStyle, MotionScope, TextStyle};
+use framelane_timeline::scene::{Rect, WordLook};
 
 /// Pixels of a row of parts that is not wider than one of them.
 const ROW: usize = 4096;

@@ -6,8 +6,8 @@
 use shaders::pose::{Pivot, UnitPose};
 
 use crate::pixels::round_to_byte;
-use framelane_model::composition::TextStyle;
-use framelane_model::scene::{Mark, TextSplit};
+use framelane_composition::TextStyle;
+use framelane_timeline::scene::{Mark, TextSplit};
 
 /// The character itself and its unit in each split, where they are not in place.
 pub(super) type Movers = [Option<usize>; TextSplit::MAX + 1];

@@ -13,7 +13,7 @@ use super::fonts::{Font, Fonts};
 use super::glyph_cache::{GlyphCache, GlyphKey, Key};
 use super::layout::Glyph;
 use super::strike::{self, Strike};
-use framelane_model::composition::Rgba;
+use framelane_composition::Rgba;
 
 /// How far synthesised italics lean, in degrees.
 pub(super) const SLANT: f32 = 14.0;

@@ -13,8 +13,8 @@ use super::magnified_rows::MagnifiedRows;
 use super::paint::{Paint, Slab, pixel};
 use super::raster::{self, Bounds, PlacedGlyph, Stamp};
 use super::soften::Picture;
-use framelane_model::composition::Rgba;
-use framelane_model::scene::Mark;
+use framelane_composition::Rgba;
+use framelane_timeline::scene::Mark;
 
 /// An outline of more pixels is cut to the window. A smaller one stays cached when the window changes.
 const MAX_UNCUT_PIXELS: u64 = 1 << 18;

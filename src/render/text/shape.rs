@@ -11,7 +11,7 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use super::fonts::{Choices, Cut, FamilyId, FontId, Fonts, is_ignorable};
 use super::spans::Span;
-use framelane_model::composition::{TextDirection, TextStyle};
+use framelane_composition::{TextDirection, TextStyle};
 
 /// Stands for a letter or digit that no font has.
 const MISSING: char = '\u{25A1}';

@@ -4,7 +4,7 @@ use shaders::programs::blur::halvings;
 
 use super::raster::Bounds;
 use crate::pixels::round_to_byte;
-use framelane_model::composition::Rgba;
+use framelane_composition::Rgba;
 
 /// Standard deviations of the light round letters in em, each with its share.
 const LIGHT: [(f64, f32); 3] = [(0.06, 0.5), (0.16, 0.35), (0.38, 0.35)];

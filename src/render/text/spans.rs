@@ -6,7 +6,7 @@ use swash::Metrics;
 
 use super::fonts::{Choices, Cut, Fonts};
 use super::layout::narrow;
-use framelane_model::composition::{Rgba, TextStyle};
+use framelane_composition::{Rgba, TextStyle};
 
 /// The font weight of a bold word.
 const BOLD: u16 = 700;

@@ -9,7 +9,7 @@ mod scripts;
 mod word_fonts;
 
 use super::*;
-use framelane_model::composition::{ElementKind, Json, Limits, TextAlign, TextWrap, validate};
+use framelane_composition::{ElementKind, Json, Limits, TextAlign, TextWrap, validate};
 
 const EVERYWHERE: Rect = Rect {
     x: -4000.0,

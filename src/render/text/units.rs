@@ -8,7 +8,7 @@ use super::layout::Block;
 use super::presence::Presence;
 use super::{Drawing, words};
 use crate::PartUnit;
-use framelane_model::scene::{Rect, TextSplit};
+use framelane_timeline::scene::{Rect, TextSplit};
 
 /// The ranges of characters that move as one. Drawing them together leaves no seams between joined letters. With
 /// `by_presence`, they are all that have the same [`Presence`].

@@ -8,8 +8,8 @@ use super::raster::{self, Bounds};
 use super::rasteriser::{Rasteriser, Run};
 use super::soften::{self, Picture};
 use crate::pixels::round_to_byte;
-use framelane_model::composition::{Rgba, TextStyle};
-use framelane_model::scene::{Mark, WordLook};
+use framelane_composition::{Rgba, TextStyle};
+use framelane_timeline::scene::{Mark, WordLook};
 
 /// Pixels of a text's picture for its lengths.
 #[derive(Debug, Clone, Copy)]

@@ -8,8 +8,8 @@ use actors::ports::Assignment;
 use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure, Label, ObjectKey, ObjectRef, TaskKind, TaskOutput};
-use framelane_model::faces::FACES;
-use framelane_model::speech::SPEAK;
+use framelane_timeline::faces::FACES;
+use framelane_timeline::speech::SPEAK;
 use futures::future::BoxFuture;
 
 use super::files::Files;

@@ -46,13 +46,13 @@ use self::metering::metered;
 use actors::Inventory;
 use actors::ports::{Assignment, SourceDownload, Staged, TaskHost, Transferred};
 use cluster::model::{Digest, Failure, TaskOutput};
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
 pub use auxiliary::auxiliary_labels;
 pub use deliver::Bucket;
-pub use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
+pub use framelane_timeline::preview::{Preview, PreviewError, PreviewRequest};
 pub use offload::offload;
 pub use previews::Previews;
 pub use request::composition as stored_composition;

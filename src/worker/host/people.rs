@@ -2,7 +2,7 @@
 
 use actors::ports::Assignment;
 use cluster::model::{Digest, Failure, Requirement, Stage, TaskOutput};
-use framelane_model::capability::{Capability, REMOVE_BACKGROUND};
+use framelane_composition::capability::{Capability, REMOVE_BACKGROUND};
 
 use super::Shared;
 use crate::composition::Composition;

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use actors::WorkerCommand;
 use cluster::model::Failure;
-use framelane_model::preview::{Preview, PreviewError, PreviewRequest};
+use framelane_timeline::preview::{Preview, PreviewError, PreviewRequest};
 
 use super::excerpts::Reader;
 use super::files::Files;

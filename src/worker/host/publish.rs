@@ -7,7 +7,7 @@ use cluster::model::{
     Artifact, Digest, Failure, FrameRate, ObjectKey, ObjectRef, PlanFacts, Stage, TaskId, TaskKind,
     TaskOutput,
 };
-use framelane_model::speech::{Chunk, Transcript};
+use framelane_timeline::speech::{Chunk, Transcript};
 
 use super::auxiliary::{Attempt, Driver};
 use super::ingest::Taken;

@@ -6,7 +6,7 @@ use actors::ports::Assignment;
 use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure, JobId, Label, ObjectRef};
-use framelane_model::speech::{Chunk, Remainder, SAMPLE_RATE, Speech, Transcribed, Verdict};
+use framelane_timeline::speech::{Chunk, Remainder, SAMPLE_RATE, Speech, Transcribed, Verdict};
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde::{Deserialize, Serialize};
 

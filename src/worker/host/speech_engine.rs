@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use cluster::model::Digest;
-use framelane_model::speech::Recognized;
+use framelane_timeline::speech::Recognized;
 use tokio::sync::OnceCell;
 
 use super::engine_memory::EngineMemory;

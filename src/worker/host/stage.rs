@@ -63,7 +63,7 @@ pub(super) async fn stage(
     };
     if let Some(voices) = &shared.voices.local
         && super::stages::work(first)
-            .is_none_or(|(label, _)| label != framelane_model::speech::SPEAK)
+            .is_none_or(|(label, _)| label != framelane_timeline::speech::SPEAK)
     {
         voices.vacate_slot();
     }

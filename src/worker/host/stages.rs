@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use actors::ports::Assignment;
 use cluster::model::{Cause, Failure, Label, ObjectRef, Stage, TaskKind, TaskOutput};
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

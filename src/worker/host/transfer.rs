@@ -115,7 +115,7 @@ async fn fetch(
         .await?
         .into_sources();
     let mut uses = composition.source_urls();
-    uses.retain(SourceUse::is_remote);
+    uses.retain(plan::is_remote);
     let composition = &composition;
     let own_files = &own_files;
     let earlier = &fetched_so_far(shared, assignment).await;

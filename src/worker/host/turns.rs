@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use framelane_model::preview::{PREVIEWS_PER_NODE, PREVIEWS_PER_WORKSPACE};
+use framelane_timeline::preview::{PREVIEWS_PER_NODE, PREVIEWS_PER_WORKSPACE};
 use tokio::sync::{Mutex as Queue, MutexGuard as Head, OwnedMutexGuard};
 
 /// Both levels of queues are FIFO, and only the head of a workspace's queue waits for the worker: a round robin.

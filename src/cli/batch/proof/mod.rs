@@ -12,7 +12,7 @@ use std::{fs, io};
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use framelane_model::timeline::AppliedCorrection;
+use framelane_timeline::AppliedCorrection;
 use futures::StreamExt as _;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

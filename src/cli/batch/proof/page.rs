@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use framelane_model::template::Extreme;
+use framelane_template::Extreme;
 use serde_json::Value;
 
 use super::rank::ranked;

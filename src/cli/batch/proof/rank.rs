@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use framelane_model::template::Extreme;
+use framelane_template::Extreme;
 
 use super::{Proof, Severity};
 

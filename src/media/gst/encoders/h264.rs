@@ -6,8 +6,8 @@ use super::super::property::set;
 use super::{Encoder, ending, pace, set_preset};
 use crate::bitstream::avc::ParameterSets;
 use crate::{EncodeSettings, MediaError};
-use framelane_model::output::VideoCodec;
-use framelane_model::plan::{SegmentClass, is_static};
+use framelane_composition::output::VideoCodec;
+use framelane_timeline::plan::{SegmentClass, is_static};
 use framelane_types::FrameRate;
 
 pub(super) const ENCODER: Encoder = Encoder {

@@ -16,8 +16,8 @@ use gstreamer::prelude::*;
 use super::super::{EncodeSettings, MediaError, VideoEncoder};
 use super::init::{element, has_all};
 use super::property::set;
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::{Coding, VideoCodec};
+use framelane_composition::output::{Coding, VideoCodec};
+use framelane_composition::time::FrameRate;
 
 /// The encoder of a codec.
 #[derive(Debug, Clone)]

@@ -5,7 +5,7 @@ use gstreamer as gst;
 use super::super::property::set;
 use super::{Encoder, int, pace, quantizer};
 use crate::{EncodeSettings, MediaError};
-use framelane_model::output::VideoCodec;
+use framelane_composition::output::VideoCodec;
 
 pub(super) const ENCODER: Encoder = Encoder {
     codec: VideoCodec::Vp9,

@@ -19,7 +19,7 @@ use super::super::link::{add, link, location};
 use super::super::property::set;
 use super::splice::Splicer;
 use crate::MediaError;
-use framelane_model::output::Container;
+use framelane_composition::output::Container;
 
 /// Segments that are read concurrently: the current one, and the next, which meanwhile parses its index.
 const ACTIVE: usize = 2;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::moov::{self, Intended};
 use crate::stored::Reader;
 use crate::{Frame, JoinSettings, MediaError, PixelFormat, Plane, gif, mp3, stills, wave, webm};
-use framelane_model::output::{Container, SoundCodec};
+use framelane_composition::output::{Container, SoundCodec};
 
 /// Joins `segments` and `audio` into `out`. A pipeline in which nothing moves for `stall` is given up.
 pub(super) fn join(

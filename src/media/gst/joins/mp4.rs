@@ -11,7 +11,7 @@ use super::super::scratch::Scratch;
 use super::concat::Concatenation;
 use super::splice::Splicer;
 use crate::{JoinSettings, MediaError};
-use framelane_model::output::SoundCodec;
+use framelane_composition::output::SoundCodec;
 
 /// Limits of the muxer's video queue.
 const QUEUED_BYTES: u64 = 8 << 20;

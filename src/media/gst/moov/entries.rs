@@ -4,7 +4,7 @@
 use crate::bitstream::avc::{BT601, BT709};
 use crate::container::Codec;
 use crate::{MediaError, bitstream};
-use framelane_model::output::Container;
+use framelane_composition::output::Container;
 
 use super::damaged;
 

@@ -15,13 +15,13 @@ use std::path::Path;
 use mp4_atom::{Atom, Co64, Decode, Encode, Ftyp, Moov, Stbl, Stco, StszSamples, Trak};
 
 use super::super::MediaError;
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::{Container, SoundCodec};
+use framelane_composition::output::{Container, SoundCodec};
+use framelane_composition::time::FrameRate;
 use times::retime;
 pub(super) use times::{framing, reorder_delay};
 
 /// Samples of sound a second in everything we write.
-pub(super) use framelane_model::output::SAMPLE_RATE as SOUND_RATE;
+pub(super) use framelane_composition::output::SAMPLE_RATE as SOUND_RATE;
 /// Bytes that hold the head of a stream.
 const HEAD: u64 = 256;
 /// A longer index than this was not written by this program.

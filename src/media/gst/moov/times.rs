@@ -7,8 +7,8 @@ use mp4_atom::{
 
 use super::{Intended, Priming, SOUND_RATE, damaged, narrow, sample_count, too_long};
 use crate::MediaError;
-use framelane_model::composition::time::FrameRate;
-use framelane_model::output::SoundCodec;
+use framelane_composition::output::SoundCodec;
+use framelane_composition::time::FrameRate;
 
 /// Samples in a packet, and those that a decoder gives before the first sound.
 pub(in crate::gst) const fn framing(codec: SoundCodec) -> (u64, u64) {

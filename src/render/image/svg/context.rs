@@ -3,8 +3,8 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use framelane_model::composition::{HanForms, WarningCode};
-use framelane_model::timeline::Notice;
+use framelane_composition::{HanForms, WarningCode};
+use framelane_timeline::Notice;
 
 use crate::RenderError;
 use crate::text::TextEngine;

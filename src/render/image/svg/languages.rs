@@ -1,6 +1,6 @@
 //! The forms of the Han characters in an SVG's texts.
 
-use framelane_model::composition::{HanContext, HanForms};
+use framelane_composition::{HanContext, HanForms};
 use resvg::usvg::roxmltree::{Document, NS_XML_URI, Node};
 
 use crate::text::variation_of;
@@ -76,8 +76,8 @@ fn language<'a>(node: Node<'a, '_>) -> Option<&'a str> {
 mod tests {
     use std::sync::Arc;
 
-    use framelane_model::composition::{Json, Limits, validate};
-    use framelane_model::timeline::{Source, Timeline};
+    use framelane_composition::{Json, Limits, validate};
+    use framelane_timeline::{Source, Timeline};
     use framelane_types::{Digest, FrameIndex};
     use serde_json::json;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use framelane_media::Frame;
-use framelane_model::scene::{Homography, Layer};
+use framelane_timeline::scene::{Homography, Layer};
 use image::codecs::jpeg::JpegEncoder;
 use image::{ExtendedColorType, ImageEncoder as _, Rgba, RgbaImage};
 

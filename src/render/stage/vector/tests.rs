@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use framelane_model::scene::Rect;
+use framelane_timeline::scene::Rect;
 use framelane_types::Digest;
 use shaders::programs::grade::Step;
 

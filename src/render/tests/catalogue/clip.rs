@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 
+use framelane_composition::{Json, Limits, validate};
 use framelane_media::Frame;
-use framelane_model::composition::{Json, Limits, validate};
-use framelane_model::scene::Scene;
-use framelane_model::timeline::{FrameTable, MediaInfo, Source, Timeline, VideoInfo, YuvColor};
 use framelane_render::cpu::CpuCompositor;
 use framelane_render::text::TextEngine;
 use framelane_render::{Compositor, Graph, Picture, RenderError, Stage, rgba_frame};
+use framelane_timeline::scene::Scene;
+use framelane_timeline::{FrameTable, MediaInfo, Source, Timeline, VideoInfo, YuvColor};
 use framelane_types::{Digest, FrameIndex};
 use image::{Rgba, RgbaImage};
 use serde_json::Value;

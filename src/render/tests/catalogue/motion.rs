@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use framelane_model::scene::Layer;
 use framelane_render::offscreen::stages;
+use framelane_timeline::scene::Layer;
 use image::RgbaImage;
 use serde_json::{Value, json};
 use shaders::catalogue::{Exit, MOTIONS};

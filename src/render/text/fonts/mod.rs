@@ -12,7 +12,7 @@ mod unpack;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use framelane_model::composition::HanForms;
+use framelane_composition::HanForms;
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use sha2::{Digest, Sha256};
 use unicode_segmentation::UnicodeSegmentation;

@@ -1,6 +1,6 @@
 //! The families that a `font_family` or a `font_url` means.
 
-use framelane_model::composition::{FaceName, family_names};
+use framelane_composition::{FaceName, family_names};
 
 use super::{DEFAULT_FAMILY, EMOJI_FAMILY, Family, FamilyId, Fonts, Pin, key};
 

@@ -1,6 +1,6 @@
 //! Font selection for `<text>` in SVG images: the same families and fallbacks as for text elements.
 
-use framelane_model::composition::{HanForms, WarningCode};
+use framelane_composition::{HanForms, WarningCode};
 use resvg::usvg::{Font, FontData, FontFamily, FontKey, FontResolver, FontStyle};
 
 use super::{DEFAULT_FAMILY, EAST_ASIAN, FamilyId, Fonts};

@@ -34,7 +34,7 @@ fn ink(engine: &TextEngine, style: &TextStyle) -> Vec<[u8; 4]> {
 fn colr_layers_take_the_palette_and_the_text_colour() {
     let (engine, mut style) = loaded(COLR0, "A");
     for green in [100, 200] {
-        style.text_color = framelane_model::composition::Rgba {
+        style.text_color = framelane_composition::Rgba {
             r: 0,
             g: green,
             b: 0,

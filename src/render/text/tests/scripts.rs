@@ -1,7 +1,7 @@
 //! Claims about writing systems: which way text runs, where lines break, what is drawn as one.
 
 use super::*;
-use framelane_model::composition::FontStyle;
+use framelane_composition::FontStyle;
 
 fn laid_out(style: &TextStyle, width: f64) -> Block {
     let (mut fonts, mut plans) = (Fonts::new(&FontFiles::default()), Plans::new());

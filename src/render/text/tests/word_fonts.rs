@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::*;
-use framelane_model::composition::Composition;
-use framelane_model::timeline::Timeline;
+use framelane_composition::Composition;
+use framelane_timeline::Timeline;
 
 fn composition(mut element: Value) -> Composition {
     element["type"] = json!("text");

@@ -5,7 +5,7 @@ use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use actors::Inventories;
 use cluster::model::{NodeId, ObjectRef, Requirement};
-use framelane_model::capability::Capability;
+use framelane_composition::capability::Capability;
 
 use crate::plan::asset_of;
 use crate::worker::host::PreviewRequest;

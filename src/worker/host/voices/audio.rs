@@ -2,7 +2,7 @@
 //! This runs outside the sandbox, and therefore uses only parsers and decoders in safe Rust.
 
 use bytes::Bytes;
-use framelane_model::speech::{Coverage, Span, SynthesisRequest};
+use framelane_timeline::speech::{Coverage, Span, SynthesisRequest};
 use symphonia::core::codecs::audio::well_known::CODEC_ID_MP3;
 use symphonia::core::codecs::audio::{
     AudioCodecParameters, AudioDecoder as _, AudioDecoderOptions,

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use cluster::model::{Digest, JobId};
-use framelane_model::speech::{Misreading, Span, SynthesisRequest, TimedWord};
+use framelane_timeline::speech::{Misreading, Span, SynthesisRequest, TimedWord};
 use serde::Deserialize;
 use serde_json::json;
 use tokio::sync::OnceCell;

@@ -19,8 +19,8 @@ mod throttle;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::model::Failure;
-use framelane_model::capability::Capability;
-use framelane_model::speech::SynthesisRequest;
+use framelane_composition::capability::Capability;
+use framelane_timeline::speech::SynthesisRequest;
 
 pub use local::{LocalVoice, LocalVoices};
 pub use provider::Provider;

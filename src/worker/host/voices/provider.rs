@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use actors::Service;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure};
-use framelane_model::speech::SynthesisRequest;
+use framelane_timeline::speech::SynthesisRequest;
 use reqwest::header::{self, HeaderMap, HeaderValue};
 use reqwest::{Client, Response, StatusCode, Url, redirect};
 use serde_json::Value;

@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use cluster::model::{Failure, ObjectRef};
-use framelane_model::speech::{Misreading, SynthesisRequest, TimedWord};
+use framelane_timeline::speech::{Misreading, SynthesisRequest, TimedWord};
 use serde::{Deserialize, Serialize};
 
 use crate::host::{Shared, stages};

@@ -4,7 +4,7 @@
 //! marked as final, whatever the provider responds. If it is still incomplete, it expires.
 
 use cluster::model::{Failure, ObjectRef};
-use framelane_model::speech::SynthesisRequest;
+use framelane_timeline::speech::SynthesisRequest;
 
 use super::Speaker;
 use super::recording::Recording;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use actors::ports::Assignment;
 use cluster::model::{Failure, ObjectKey, ObjectRef, TaskId};
-use framelane_model::speech::{Speech, Synthesised, TimedWord, Timing};
+use framelane_timeline::speech::{Speech, Synthesised, TimedWord, Timing};
 use tokio::fs::File;
 use tokio::io::{AsyncSeekExt as _, AsyncWriteExt as _};
 
@@ -98,7 +98,7 @@ pub(in crate::host) async fn of_preview(
     file: PathBuf,
 ) -> io::Result<FetchedSource> {
     let mut track = Track::create(&file).await?;
-    for request in utterance.requests() {
+    for request in framelane_timeline::speech::synthesis_requests(utterance) {
         let Some(recording) = tasks::cached(cache, &request).await else {
             track.estimate(utterance, Timing::Pending).await?;
             break;
@@ -190,7 +190,9 @@ impl Track {
         reason = "the text's length is limited"
     )]
     async fn estimate(&mut self, utterance: &Utterance, timing: Timing) -> io::Result<()> {
-        let seconds = utterance.spoken_characters() as f64 / CHARACTERS_PER_SECOND / utterance.rate
+        let seconds = framelane_timeline::speech::spoken_characters(utterance) as f64
+            / CHARACTERS_PER_SECOND
+            / utterance.rate
             + utterance.pause_seconds();
         self.sample_rate = Some(SILENCE_RATE);
         self.samples = (seconds * f64::from(SILENCE_RATE)) as u32;

@@ -6,8 +6,8 @@ use std::sync::OnceLock;
 use async_trait::async_trait;
 use bytes::Bytes;
 use cluster::model::{Digest, Failure, Label, ObjectKey, ObjectRef, TaskOutput};
-use framelane_model::capability::Capability;
-use framelane_model::speech::{PROVIDER_CHARACTERS, SPEAK, SynthesisRequest};
+use framelane_composition::capability::Capability;
+use framelane_timeline::speech::{PROVIDER_CHARACTERS, SPEAK, SynthesisRequest};
 use serde::{Deserialize, Serialize};
 
 use super::recording::Recording;
@@ -69,7 +69,7 @@ impl Recordings {
                 continue;
             }
             let outputs: &mut Vec<ObjectRef> = by_url.entry(url).or_default();
-            for request in utterance.requests() {
+            for request in framelane_timeline::speech::synthesis_requests(utterance) {
                 let digest = request.digest();
                 if let Some(output) = done.get(&digest) {
                     outputs.push(output.clone());
@@ -110,10 +110,10 @@ impl Recordings {
             // A provider gets the whole text in one request.
             let first = self.by_url.get(&source.url)?.first()?;
             let utterance = composition.utterance_at(&source.url)?;
-            utterance.omission(&source.speech)?;
+            framelane_timeline::speech::omission(utterance, &source.speech)?;
             Some(Speak {
                 path: source.path.clone(),
-                request: utterance.requests().pop()?,
+                request: framelane_timeline::speech::synthesis_requests(utterance).pop()?,
                 replaces: Some(first.clone()),
             })
         };

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use framelane_model::timeline::YuvColor;
 use framelane_render::i420_frame;
+use framelane_timeline::YuvColor;
 
 use super::{effect, grey_ramp};
 use crate::clip::{flat, max_difference, photo};

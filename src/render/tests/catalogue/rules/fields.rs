@@ -1,6 +1,6 @@
 //! Names, defaults and zero intensity.
 
-use framelane_model::composition::{Json, Limits, ViolationCode, validate};
+use framelane_composition::{Json, Limits, ViolationCode, validate};
 use serde_json::json;
 
 use super::cases::{Kind, all, check, effects, merge, motions};

@@ -1,5 +1,0 @@
-//! What probing has found out about sources, which every phase reads.
-
-pub(super) mod frame_table;
-pub(super) mod language;
-pub(super) mod source;

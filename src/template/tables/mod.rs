@@ -1,0 +1,35 @@
+//! Reads the rows of a batch, and the items of a list, from CSV, JSON and Excel workbooks.
+
+pub(crate) mod blank_items;
+pub(crate) mod cells;
+pub(crate) mod csv_records;
+pub(crate) mod csv_rows;
+pub(crate) mod csv_selection;
+pub(crate) mod extremes;
+pub(crate) mod file_names;
+pub(crate) mod file_order;
+pub(crate) mod formula_errors;
+pub(crate) mod formula_lints;
+pub(crate) mod formulas;
+pub(crate) mod groups;
+pub(crate) mod header;
+pub(crate) mod invalid_rows;
+pub(crate) mod item_columns;
+pub(crate) mod json_columns;
+pub(crate) mod json_rows;
+pub(crate) mod json_selection;
+pub(crate) mod list_values;
+pub(crate) mod local_files;
+pub(crate) mod manifest;
+pub(crate) mod mapping;
+pub(crate) mod marks;
+pub(crate) mod order_keys;
+pub(crate) mod packed;
+pub(crate) mod reading;
+pub(crate) mod row_slips;
+pub(crate) mod series;
+pub(crate) mod summary_rows;
+pub(crate) mod table;
+pub(crate) mod triage;
+pub(crate) mod unused;
+pub(crate) mod workbook;
