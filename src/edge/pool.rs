@@ -3,6 +3,7 @@
 //!
 //! A job that validates or lays out stops when its caller has left, and at its pool's limit of [`steps`].
 
+use std::any::Any;
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -10,6 +11,8 @@ use actors::offload::{Job, Wakeup, drive};
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
+use futures::TryFutureExt as _;
+use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
@@ -23,6 +26,17 @@ use super::{step_limit, steps};
 
 /// More than a small machine has cores, so that the kernel interleaves a short job with the long ones of other workspaces.
 const MIN_THREADS: usize = 4;
+
+/// A result of any type. Generic work would compile tokio's tasks and channels again for every caller.
+type Erased = Box<dyn Any + Send>;
+
+fn erase<T: Send + 'static>(result: T) -> Erased {
+    Box::new(result)
+}
+
+fn restore<T: 'static>(result: Erased) -> T {
+    *result.downcast().expect("it has the type that was erased")
+}
 
 /// Runs jobs, a bounded number at a time.
 #[derive(Debug)]
@@ -55,6 +69,15 @@ impl Pool {
         workspace: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, ApiError> {
+        let work = Box::new(move || erase(work()));
+        self.run_erased(workspace, work).await.map(restore)
+    }
+
+    async fn run_erased(
+        &self,
+        workspace: &str,
+        work: Box<dyn FnOnce() -> Erased + Send>,
+    ) -> Result<Erased, ApiError> {
         let left = CancellationToken::new();
         let _caller = left.clone().drop_guard();
         let max_steps = self.max_steps;
@@ -148,10 +171,12 @@ pub(super) async fn offload(
 pub(super) fn detached<T: Send + 'static>(
     work: impl Future<Output = Result<T, ApiError>> + Send + 'static,
 ) -> impl Future<Output = Result<T, ApiError>> + Send {
+    let work: BoxFuture<'static, _> = Box::pin(work.map_ok(erase));
     let task = AbortOnDropHandle::new(tokio::spawn(work.in_current_span()));
     async move {
         let result = task.await;
-        result.map_err(|error| ApiError::unexpected("process a request", error))?
+        let result = result.map_err(|error| ApiError::unexpected("process a request", error))?;
+        result.map(restore)
     }
 }
 

@@ -166,7 +166,7 @@ pub(super) fn read_state(mut file: &File, path: &Path) -> Result<State, StoreErr
     let io = |error| StoreError::io(path, error);
     file.rewind().map_err(io)?;
     let length = file.metadata().map_err(io)?.len();
-    let mut reader = BufReader::with_capacity(BUFFER, file);
+    let mut reader = BufReader::<&mut dyn Read>::with_capacity(BUFFER, &mut file);
     Ok(crate::state::decode_from(&mut reader, length)?)
 }
 

@@ -175,11 +175,11 @@ fn apply(state: &mut State, mut entries: &[u8]) -> Result<(), CodecError> {
 async fn receive(feed: &mut (impl AsyncBufRead + Unpin), length: u64) -> Result<State, Ended> {
     let (parts, arriving) = mpsc::channel(PARTS);
     let decoding = tokio::task::spawn_blocking(move || {
-        let arriving = Arriving {
+        let mut arriving = Arriving {
             parts: arriving,
             current: Bytes::new(),
         };
-        crate::state::decode_from(&mut BufReader::new(arriving), length)
+        crate::state::decode_from(&mut BufReader::new(&mut arriving), length)
     });
     let mut left = length;
     while left > 0 {

@@ -217,7 +217,7 @@ mod tests {
         assert!(length > 4_000_000, "{length} bytes");
         assert!(pieces.largest < 4096, "a piece of {} bytes", pieces.largest);
 
-        let mut reader = BufReader::with_capacity(4096, &mut pieces);
+        let mut reader = BufReader::<&mut dyn Read>::with_capacity(4096, &mut pieces);
         let read = decode_from(&mut reader, length as u64).unwrap();
         assert_eq!(read.jobs.len(), state.jobs.len());
         assert!(

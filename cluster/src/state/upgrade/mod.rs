@@ -8,7 +8,9 @@ mod first;
 mod retired;
 mod second;
 
-use std::io::{BufReader, Read, Write};
+use std::io::{BufReader, BufWriter, Read, Write};
+
+use bincode::error::EncodeError;
 
 use self::first::First;
 pub(super) use self::retired::replan_in_place;
@@ -49,8 +51,9 @@ pub fn encode(state: &State) -> Result<Vec<u8>, CodecError> {
 ///
 /// # Errors
 /// When the state is of a level that this build does not know, or the bytes are something else.
-pub fn decode(bytes: &[u8]) -> Result<State, CodecError> {
-    decode_from(&mut BufReader::new(bytes), bytes.len() as u64)
+pub fn decode(mut bytes: &[u8]) -> Result<State, CodecError> {
+    let length = bytes.len() as u64;
+    decode_from(&mut BufReader::new(&mut bytes), length)
 }
 
 /// Encodes a state for a snapshot into `writer`, in small pieces: the bytes are never in
@@ -58,7 +61,18 @@ pub fn decode(bytes: &[u8]) -> Result<State, CodecError> {
 ///
 /// # Errors
 /// When a value in it has no bytes, or `writer` fails.
-pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), CodecError> {
+pub(crate) fn encode_into(state: &State, writer: &mut dyn Write) -> Result<(), CodecError> {
+    let mut buffered = BufWriter::with_capacity(1024, writer);
+    write_state(state, &mut buffered)?;
+    buffered.into_inner().map_err(|error| EncodeError::Io {
+        inner: error.into_error(),
+        index: 0,
+    })?;
+    Ok(())
+}
+
+/// The writer has one type, as has the reader of [`decode_from`], because each further one compiles the whole codec again.
+fn write_state(state: &State, writer: &mut BufWriter<&mut dyn Write>) -> Result<(), CodecError> {
     let with_setbacks = (
         state,
         &state.deletions,
@@ -93,7 +107,7 @@ pub(crate) fn encode_into(state: &State, writer: &mut impl Write) -> Result<(), 
 /// When the state is of a level that this build does not know, the bytes are something else, or
 /// `reader` fails.
 pub(crate) fn decode_from(
-    reader: &mut BufReader<impl Read>,
+    reader: &mut BufReader<&mut dyn Read>,
     length: u64,
 ) -> Result<State, CodecError> {
     let version = codec::read_version(reader)?;
