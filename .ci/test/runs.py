@@ -35,7 +35,7 @@ class Run:
 
         # tini adopts the workers of killed servers, so that their CPU time counts and `kill` finds them.
         command = ["tini", "-s", "-g", "--", *suite.command]
-        environment = dict(os.environ)
+        environment = os.environ | suite.environment
         if suite.tests:
             command += ["-Zunstable-options", "--format=json", "--report-time", f"--test-threads={threads}"]
             command += ["--exact", *suite.tests]

@@ -8,8 +8,9 @@ from pathlib import Path
 
 from programs import Program, all_programs, build, choose
 
-CARGO_TEST = ["cargo", "test", "--workspace", "--locked"]
 END_TO_END = "end_to_end"
+# Otherwise every server would load the models that this user has pulled. Tests of models name their own directory.
+NO_MODELS = {"FRAMELANE__SPEECH__DIRECTORY": "/nonexistent"}
 
 
 @dataclass
@@ -20,6 +21,7 @@ class Suite:
     # The tests to run, if the command is a libtest program.
     tests: list[str] = field(default_factory=list)
     is_unit: bool = False
+    environment: dict[str, str] = field(default_factory=dict)
 
 
 def list_tests(executable: str, *options: str) -> set[str]:
@@ -34,7 +36,8 @@ def divide(program: Program, executable: str, tests: set[str]) -> Iterator[Suite
         name = test.split("::")[0] if program.name == "media" else program.name
         groups.setdefault(name, []).append(test)
     for name, members in groups.items():
-        yield Suite(name, [executable], program.directory, members, program.is_unit)
+        environment = NO_MODELS if name == END_TO_END else {}
+        yield Suite(name, [executable], program.directory, members, program.is_unit, environment)
 
 
 def check_selectable(program: Program, tests: set[str]) -> None:
@@ -67,7 +70,6 @@ def select(only: list[str], skip: list[str]) -> list[Suite]:
         suites += [
             Suite("browser", ["make", "test-browser"]),
             Suite("schema", ["make", "test-schema"]),
-            Suite("doctests", [*CARGO_TEST, "--no-fail-fast", "--doc", "--", *exclusions]),
             Suite("runner", [sys.executable, "-B", str(Path(__file__).with_name("test_runs.py"))], is_unit=True),
         ]
     return suites

@@ -31,6 +31,10 @@ export default defineConfig({
     viewport: { width: 1440, height: 900 },
     permissions: ["clipboard-read", "clipboard-write"],
     screenshot: "only-on-failure",
-    launchOptions: { executablePath: process.env.CHROMIUM ?? execSync(lookup).toString().trim() },
+    launchOptions: {
+      executablePath: process.env.CHROMIUM ?? execSync(lookup).toString().trim(),
+      // A test's page lives for seconds, too briefly to repay V8's optimising compilers.
+      args: process.env.BENCH ? [] : ["--js-flags=--no-turbofan --no-maglev --min-semi-space-size=32"],
+    },
   },
 });

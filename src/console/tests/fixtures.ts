@@ -18,6 +18,8 @@ export async function startServer(settings) {
   const data = await mkdtemp(`${tmpdir()}/framelane-`);
   const child = spawn(BINARY, ["serve", "--listen", "127.0.0.1:0", "--data-dir", data], {
     env: {
+      // Otherwise every server would load the models that this user has pulled.
+      FRAMELANE__SPEECH__DIRECTORY: "/nonexistent",
       ...process.env,
       FRAMELANE__LOG__FILTER: "error",
       FRAMELANE__RENDER__SLOTS: "1",
