@@ -13,6 +13,9 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
+    env:
+      CARGO_INCREMENTAL: "0"
+      TOOLS: cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.100 --profile minimal --component clippy,rustfmt && rustup default 1.100
@@ -20,8 +23,30 @@ jobs:
         with: { node-version: 26 }
       - run: .ci/setup
       - run: sudo apt-get install -y --no-install-recommends prometheus # for promtool
-      - run: cargo install --locked cargo-deny@0.22.3 cargo-machete@0.10.1 typos-cli@1.52.0 taplo-cli@0.10.0
-      - run: make check
+      - id: tools
+        uses: actions/cache/restore@v4
+        with:
+          path: ~/.cache/tools
+          key: tools ${{ env.TOOLS }}
+      # Unoptimised, because each runs for seconds.
+      - if: steps.tools.outputs.cache-hit != 'true'
+        run: xargs cargo install --locked --debug --config profile.dev.debug=false --root ~/.cache/tools <<<"$TOOLS"
+      # Saved now, so that a failed check does not lose them.
+      - if: steps.tools.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v4
+        with:
+          path: ~/.cache/tools
+          key: tools ${{ env.TOOLS }}
+      - run: echo ~/.cache/tools/bin >>"$GITHUB_PATH"
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/framelane-build
+            ~/.cargo/registry
+          key: check-1.100-${{ hashFiles('Cargo.lock') }}
+          restore-keys: check-1.100-
+      # `make lint` needs the whole test build, and `native` runs it.
+      - run: make check --assume-old=lint
         env:
           REQUIRE_TOOLS: "1"
 
