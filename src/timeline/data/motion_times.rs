@@ -4,7 +4,7 @@ use framelane_composition::Motion;
 use framelane_composition::time::MediaTime;
 use shaders::catalogue::Exit;
 
-/// Seconds that a motion takes that says nothing of it, if the element is there for as long.
+/// The default duration of a motion in seconds, if the element lasts that long.
 const LENGTH: i128 = 1;
 
 /// The default period of a loop, in seconds.

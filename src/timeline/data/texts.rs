@@ -14,7 +14,7 @@ use crate::TextBlock;
 pub struct Caption {
     /// Index of the element.
     pub element: usize,
-    /// When it is there, on the output's timeline.
+    /// Its span, in output time.
     pub span: (MediaTime, MediaTime),
     /// From the first to the last moment of all captions that overlap with those written here, or with one another.
     /// `animation_preset` counts from there: what is written already does not come again when another is added.

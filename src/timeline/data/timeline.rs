@@ -27,7 +27,7 @@ pub struct Timeline {
     pub last: u64,
     /// Which source each element shows or plays, by element index.
     pub element_sources: Vec<Option<usize>>,
-    /// Which source is the table of colours of each element, by element index.
+    /// The source of each element's LUT, by element index.
     pub tables: Vec<Option<usize>>,
     /// Which source is the picture under everything.
     pub background: Option<usize>,
@@ -111,7 +111,7 @@ pub trait TextMeasure {
     }
 }
 
-/// Why a composition and its sources don't fit together; a render failure of API.md §4.
+/// Why a composition cannot be resolved with its sources. It fails the render.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct ResolveError {

@@ -22,7 +22,7 @@ use crate::scene::{Change, Layer, Node, Rect};
 const NEARLY_ALL: f64 = 0.98;
 
 impl Timeline {
-    /// The changes in which `frame` lies.
+    /// The transitions that are in progress at `frame`.
     pub(crate) fn passages_at(&self, frame: FrameIndex) -> impl Iterator<Item = &Passage> {
         super::span_index::passages_at(self, frame).into_iter()
     }
