@@ -48,7 +48,11 @@ impl Form {
             let message = "A form needs one part `rows` with the file, as in `-F rows=@rows.csv`.";
             return Err(ApiError::parameter(ROWS, "required", message));
         };
-        let fields = others.into_iter().map(|Part { name, content, .. }| {
+        // A browser sends its empty inputs.
+        let filled = others
+            .into_iter()
+            .filter(|part| !part.content.trim_ascii().is_empty());
+        let fields = filled.map(|Part { name, content, .. }| {
             let text = String::from_utf8(content).map_err(|_| {
                 ApiError::parameter(&name, "type", format!("`{name}` must be text in UTF-8."))
             })?;
@@ -63,7 +67,13 @@ impl Form {
 }
 
 /// Stops after the first part beyond [`MAX_PARTS`].
-async fn parts_of(body: Vec<u8>, boundary: &str) -> Result<Vec<Part>, s3s_multipart::Error> {
+async fn parts_of(mut body: Vec<u8>, boundary: &str) -> Result<Vec<Part>, s3s_multipart::Error> {
+    // The parser takes exactly one line break after the last boundary. RFC 2046 allows none, or an epilogue.
+    let closing = format!("\r\n--{boundary}--");
+    if let Some(start) = memchr::memmem::find(&body, closing.as_bytes()) {
+        body.truncate(start + closing.len());
+        body.extend_from_slice(b"\r\n");
+    }
     let boundary = Boundary::new(boundary.as_bytes())?;
     let stream = once(ready(Ok::<_, s3s_multipart::Error>(Bytes::from(body))));
     let mut form = Multipart::new(stream, &boundary, MAX_HEADER_BYTES);

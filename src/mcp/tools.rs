@@ -130,6 +130,14 @@ pub(crate) async fn run<B: Backend>(
             let idempotency_key = take(&mut arguments, "idempotency_key")
                 .as_str()
                 .map(str::to_owned);
+            let is_valid = |key: &String| {
+                (1..=255).contains(&key.len())
+                    && key.bytes().all(|byte| matches!(byte, b' '..=b'~'))
+            };
+            ensure!(
+                idempotency_key.as_ref().is_none_or(is_valid),
+                "`idempotency_key` must have 1 to 255 printable ASCII characters."
+            );
             let path = if arguments["rows"].is_null() {
                 take(&mut arguments, "number_duplicates");
                 take(&mut arguments, "skip_invalid");

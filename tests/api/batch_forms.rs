@@ -194,3 +194,46 @@ async fn a_whole_file_can_be_one_group() {
         assert_eq!(checked["rows"][0]["values"], items);
     }
 }
+
+#[tokio::test]
+async fn a_form_is_read_as_clients_write_it() {
+    let world = World::new();
+    let template = template();
+    let csv = &b"name\nAna\nBo\n"[..];
+    let array = "\u{feff}[\n  {\"name\": \"Ana\"},\n  {\"name\": \"Bo\"}\n]\n".as_bytes();
+    let parts = |rows, dry_run| {
+        [
+            ("render_request", template.as_bytes()),
+            ("rows", rows),
+            ("dry_run", dry_run),
+            ("include_rows", b"on"),
+            ("values", b""),
+            ("sheet", b""),
+            ("limit", b" "),
+        ]
+    };
+    for (rows, ending) in [
+        (csv, ""),
+        (csv, "\r\n"),
+        (csv, "\r\nAn epilogue.\r\n"),
+        (array, "\r\n"),
+    ] {
+        let mut body = form("x", &parts(rows, &b"True"[..]));
+        body.truncate(body.len() - 2);
+        body.extend(ending.bytes());
+        let response = send(&world, "dry", "x", body).await;
+        assert_has(&response, 200, r#"{"name":"Bo"}"#);
+    }
+    let unsure = send(&world, "dry", "x", form("x", &parts(csv, b"maybe"))).await;
+    assert_has(&unsure, 400, "`dry_run` must be true or false");
+    let mut cut = form("x", &parts(csv, b"true"));
+    cut.truncate(cut.len() - 4);
+    assert_has(
+        &send(&world, "dry", "x", cut).await,
+        400,
+        "not a valid form",
+    );
+    let document = world.get("/openapi.json").await.json();
+    let form = &document["components"]["schemas"]["BatchForm"];
+    assert_eq!(form["properties"]["rows"]["format"], "binary");
+}

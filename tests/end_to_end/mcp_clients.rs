@@ -155,6 +155,16 @@ async fn stdio_shows_a_transparent_gif_at_home_and_cleans_up_on_sigterm() -> Res
     .await?;
     let message = rejected["content"][0]["text"].to_string();
     assert!(message.contains("256 MiB of memory"), "{rejected}");
+    let arguments = json!({"project_id": text(&saved)?["id"], "idempotency_key": "café"});
+    let rejected = call(
+        "tools/call",
+        json!({"name": "render_project", "arguments": arguments}),
+    )
+    .await?;
+    assert!(
+        rejected.to_string().contains("`idempotency_key` must have"),
+        "{rejected}"
+    );
 
     assert_ne!(temporary.path().read_dir()?.count(), 0);
     Command::new("sh")

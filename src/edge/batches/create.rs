@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 use super::draft::{BoundedRows, Draft, Input, MAX_BYTES};
 use super::dry_run::DryRunBody;
 use super::read::BatchBody;
-use super::request::{NewBody, Rows, begin};
+use super::request::{FormBody, NewBody, Rows, begin};
 use super::validate::{Totals, too_large};
 use super::{Details, OVERHEAD_BYTES};
 use crate::access::{Cost, strict_rejection, within_bytes, within_minutes};
@@ -74,7 +74,7 @@ enum ResultBody {
         ("dry_run" = Option<bool>, Query, description = "With CSV: `dry_run`"),
         ("include_rows" = Option<bool>, Query, description = "With CSV: `include_rows`"),
     ),
-    request_body(content = NewBody, content_type = "application/json", description = "Or the rows as `text/csv` or `application/vnd.openxmlformats-officedocument.spreadsheetml.sheet`, or a `multipart/form-data` form"),
+    request_body(content((NewBody = "application/json"), (FormBody = "multipart/form-data")), description = "Or the rows as `text/csv` or `application/vnd.openxmlformats-officedocument.spreadsheetml.sheet`"),
     responses(
         (status = 202, body = BatchBody, description = "A new batch"),
         (status = 200, body = ResultBody, description = "An idempotent replay, or the result of a dry run"),

@@ -1,11 +1,13 @@
 //! The request for a batch: JSON, or a file whose other fields are in the query or in a form.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use cluster::model::Digest;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use utoipa::ToSchema;
+use utoipa::openapi::{KnownFormat, ObjectBuilder, RefOr, Schema, SchemaFormat, Type};
+use utoipa::{PartialSchema, ToSchema};
 
 use crate::composition::{Limits, Violation, ViolationCode, validate};
 use crate::context::Edge;
@@ -19,7 +21,7 @@ use crate::template::{BatchJson, Fields, Packed, Table, Values};
 /// The bytes of a URL in `files`. Every cell that names its file gets a copy.
 const MAX_URL_BYTES: usize = 4096;
 
-/// The parameters that come with a file: those that are text, and those that are JSON.
+/// The parameters that come with a file: those that are text, JSON and booleans.
 const TEXT_PARAMS: [&str; 6] = [
     "order_by",
     "project_id",
@@ -28,7 +30,7 @@ const TEXT_PARAMS: [&str; 6] = [
     "group_by",
     "where",
 ];
-const JSON_PARAMS: [&str; 14] = [
+const JSON_PARAMS: [&str; 9] = [
     "render_request",
     "columns",
     "header_row",
@@ -38,12 +40,62 @@ const JSON_PARAMS: [&str; 14] = [
     "values",
     "priority",
     "metadata",
+];
+const BOOLEAN_PARAMS: [&str; 5] = [
     "row_events",
     "number_duplicates",
     "skip_invalid",
     "dry_run",
     "include_rows",
 ];
+
+/// A batch as `multipart/form-data`, for `/openapi.json`.
+pub(crate) struct FormBody;
+
+impl ToSchema for FormBody {
+    fn name() -> Cow<'static, str> {
+        "BatchForm".into()
+    }
+}
+
+impl PartialSchema for FormBody {
+    fn schema() -> RefOr<Schema> {
+        let part = |kind: Type, description: String| {
+            ObjectBuilder::new()
+                .schema_type(kind)
+                .description(Some(description))
+        };
+        let file = part(
+            Type::String,
+            "The file: CSV, an .xlsx workbook, a JSON array or JSON Lines.".to_owned(),
+        );
+        let mut form = ObjectBuilder::new()
+            .description(Some(
+                "Request to create a batch from a file. An empty part is absent.",
+            ))
+            .property(
+                "rows",
+                file.format(Some(SchemaFormat::KnownFormat(KnownFormat::Binary))),
+            )
+            .required("rows");
+        for name in TEXT_PARAMS.into_iter().chain(["sheet", "filtered_rows"]) {
+            form = form.property(
+                name,
+                part(Type::String, format!("As the query parameter `{name}`.")),
+            );
+        }
+        for name in JSON_PARAMS {
+            form = form.property(
+                name,
+                part(Type::String, format!("The field `{name}`, as JSON.")),
+            );
+        }
+        for name in BOOLEAN_PARAMS {
+            form = form.property(name, part(Type::Boolean, format!("The field `{name}`.")));
+        }
+        form.into()
+    }
+}
 
 /// Request to create a batch.
 #[derive(Debug, ToSchema)]
@@ -247,9 +299,22 @@ pub(super) async fn begin(
             .and_then(|name| name.as_str().map(str::to_owned));
         // HTTP libraries declare UTF-8 whatever the bytes are, and Unicode is detected anyway.
         let charset = charset.or(declared_charset.filter(|name| !name.starts_with("utf")));
-        read_request(&options.into(), Rows::Csv(bytes, charset))
+        let rows = match json_array(&bytes) {
+            Some(array) => Rows::Json(
+                BatchJson::parse(&[b"{\"rows\":", array, b"}"].concat(), max_bytes)?.rows,
+            ),
+            None => Rows::Csv(bytes, charset),
+        };
+        read_request(&options.into(), rows)
     };
     creation.begin_as(edge, read, identity, check).await
+}
+
+/// A file without its BOM, if it starts as an array of objects does.
+fn json_array(file: &[u8]) -> Option<&[u8]> {
+    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+    let items = text.trim_ascii_start().strip_prefix(b"[")?;
+    matches!(items.trim_ascii_start().first()?, b'{' | b']').then_some(text)
 }
 
 /// The parameters as the fields of a JSON body, whose limits apply to them.
@@ -260,12 +325,28 @@ fn options_of(mut params: Params, max_bytes: usize) -> Result<Values, ApiError> 
             .0
             .push(("columns".to_owned(), json!(columns).to_string()));
     }
-    let Params(mut params) = params.only(&[&TEXT_PARAMS[..], &JSON_PARAMS].concat())?;
+    let Params(mut params) =
+        params.only(&[&TEXT_PARAMS[..], &JSON_PARAMS, &BOOLEAN_PARAMS].concat())?;
     params.sort();
     let mut members = Vec::new();
     for (name, text) in params {
         let value = if TEXT_PARAMS.contains(&name.as_str()) {
             json!(text).to_string()
+        } else if BOOLEAN_PARAMS.contains(&name.as_str()) {
+            // As Python, PHP and a checkbox write them.
+            match text.trim().to_ascii_lowercase().as_str() {
+                "true" | "1" | "on" => true,
+                "false" | "0" | "off" => false,
+                "null" => continue,
+                _ => {
+                    return Err(ApiError::parameter(
+                        &name,
+                        "type",
+                        format!("`{name}` must be true or false."),
+                    ));
+                }
+            }
+            .to_string()
         } else {
             let raw = serde_json::from_str::<&RawValue>(text.trim_start_matches('\u{feff}'));
             let raw = raw.map_err(|error| {
