@@ -177,3 +177,28 @@ async fn a_card_without_its_codec_libraries_says_what_to_install() -> Result<()>
     assert_names(&report, &["libnvidia-encode", "libnvcuvid", "`video`"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn a_model_without_nvenc_gets_a_note() -> Result<()> {
+    let turn = shared_turn().await?;
+    let driver = Driver::build(&turn)?;
+    driver.limit_sessions(0);
+    let (options, [card]) = with_cards(&turn)?;
+    let options = driver.installed(options);
+    fs::write(card.join("nvidia"), "")?;
+    assert_names(
+        &qualify(&turn, &options).await?,
+        &["nvenc", "libnvidia-encode"],
+    );
+    fs::write(card.join("h200"), "")?;
+    let report = qualify(&turn, &options).await?;
+    ensure!(
+        report["notes"].to_string().contains("has no NVENC"),
+        "{report:#}"
+    );
+    ensure!(
+        !report["problems"].to_string().contains("nvenc"),
+        "{report:#}"
+    );
+    Ok(())
+}

@@ -55,7 +55,7 @@ static void vkGetPhysicalDeviceProperties(void *gpu, Properties *properties) {
     real_vkGetPhysicalDeviceProperties(gpu, properties);
     properties->type = DISCRETE_GPU;
     strcpy(properties->name, HAS_FAULT("replaced") ? "Other GPU" : "Fake GPU");
-    if (HAS_FAULT("nvidia")) strcpy(properties->name, "NVIDIA L4");
+    if (HAS_FAULT("nvidia")) strcpy(properties->name, HAS_FAULT("h200") ? "NVIDIA H200" : "NVIDIA L4");
 }
 
 static void vkGetPhysicalDeviceProperties2(void *gpu, Chain *chain) {

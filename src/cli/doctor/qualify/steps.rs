@@ -211,8 +211,6 @@ impl<'a> Qualification<'a> {
     }
 
     fn check_nvidia_libraries(&mut self) {
-        let is_nvidia =
-            |card: &Adapter| card.name.contains("NVIDIA") || card.driver.contains("NVIDIA");
         let is_absent = |(role, name): &(Role, &str)| {
             let codec = self.report.codecs.get(&role.subject(name));
             codec.is_some_and(|codec| codec.status == CodecStatus::Absent)
@@ -279,7 +277,19 @@ impl<'a> Qualification<'a> {
         }
         // The other codec shows that the driver is installed.
         if let [(subject, reason)] = &absent[..] {
-            self.report.problem(subject, reason);
+            let mut cards = self
+                .report
+                .cards
+                .iter()
+                .filter(|card| is_nvidia(card))
+                .peekable();
+            let has_no_encoder = cards.peek().is_some() && cards.all(lacks_nvenc);
+            if has_no_encoder && *subject == Role::Encoder.subject("nvenc") {
+                self.report
+                    .note("This model of GPU has no NVENC, so the CPU encodes.");
+            } else {
+                self.report.problem(subject, reason);
+            }
         }
         Ok(())
     }
@@ -459,4 +469,19 @@ fn block_on<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
         .enable_all()
         .build()?;
     Ok(runtime.block_on(future))
+}
+
+fn is_nvidia(card: &Adapter) -> bool {
+    card.name.contains("NVIDIA") || card.driver.contains("NVIDIA")
+}
+
+/// NVIDIA's GPUs for training have decoders only.
+fn lacks_nvenc(card: &Adapter) -> bool {
+    const MODELS: [&str; 12] = [
+        "A30", "A100", "A800", "H20", "H100", "H200", "H800", "GH200", "B200", "B300", "GB200",
+        "GB300",
+    ];
+    card.name
+        .split([' ', '-'])
+        .any(|word| MODELS.contains(&word))
 }
