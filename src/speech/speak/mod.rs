@@ -4,6 +4,7 @@
 //! Each further line of stdin is another request for the same voice.
 //! Without items it only checks the libraries and the voice file, and that the model is complete.
 
+mod asides;
 mod espeak;
 mod kokoro;
 mod noise;

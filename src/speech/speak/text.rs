@@ -9,6 +9,8 @@ use regex::Regex;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_script::{Script, UnicodeScript as _};
 
+use super::asides::Asides;
+
 /// Applied before the rules of a language.
 const MARKUP: &[(&str, &str)] = &[
     // The target of a Markdown link, and a URL's scheme and query.
@@ -117,6 +119,7 @@ fn rewrite(text: &mut String, pattern: &str, replacement: &str) {
 pub(super) fn words(items: &[String], voice: &str) -> (Vec<Word>, BTreeSet<usize>) {
     let language = voice.split('-').next().unwrap_or(voice);
     let mut unread = BTreeSet::new();
+    let mut asides = Asides::new(items, |character| is_readable(character, language));
     let mut text = String::new();
     for (index, item) in items.iter().enumerate() {
         let item = plain(item, language);
@@ -126,14 +129,16 @@ pub(super) fn words(items: &[String], voice: &str) -> (Vec<Word>, BTreeSet<usize
             .filter(|letter| letter.script() == Script::Greek)
             .count()
             == 1;
+        asides.enter(index);
         for character in item.chars() {
-            if is_readable(character, language)
+            let is_aside = asides.contains(character);
+            if is_readable(character, language) && !asides.is_drawing(character)
                 || (has_one_greek && matches!(character, 'Α'..='Ω' | 'α'..='ω'))
             {
                 text.push(character);
             } else {
                 text.push(' ');
-                unread.extend(character.is_alphanumeric().then_some(index));
+                unread.extend((character.is_alphanumeric() && !is_aside).then_some(index));
             }
         }
         text.push('\t');
