@@ -11,6 +11,8 @@ use super::{Kind, directions, vocabulary};
 
 /// Deeper elements claim nothing, so that the work is linear.
 const MAX_DEPTH: usize = 16;
+/// The characters of a user name or a path that are searched for its start.
+const MAX_HANDLE: usize = 64;
 
 static FENCE: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:```+|~~~+)[a-z]*$"));
 static AMBIGUOUS: LazyLock<Regex> = LazyLock::new(|| {
@@ -52,9 +54,19 @@ pub(super) fn claim_bold(document: &mut Document) {
 }
 
 /// The delimiter of an element that is `written` after `before`, if it is ordinary text: `2*3*4`, `2**3**4`,
-/// `f**k this s**t` and `~5~`.
+/// `f**k this s**t`, `~5~` and `@__bo__`.
 pub(super) fn literal_delimiter(tag: &Tag<'_>, before: &str, written: &str) -> &'static str {
+    let is_in_handle = || {
+        let mut word = before
+            .chars()
+            .rev()
+            .take(MAX_HANDLE)
+            .take_while(|one| !one.is_whitespace());
+        written.starts_with('_') && word.any(|one| matches!(one, '@' | '/'))
+    };
     match tag {
+        Tag::Emphasis if is_in_handle() => "_",
+        Tag::Strong if is_in_handle() => "__",
         Tag::Emphasis if is_attached(before) => "*",
         Tag::Strong if before.ends_with(char::is_numeric) => "**",
         Tag::Strong if is_attached(before) && written.contains(' ') => "**",

@@ -9,6 +9,7 @@ mod document;
 mod labels;
 mod markdown;
 mod reading;
+mod ssml;
 mod tags;
 mod unambiguous;
 mod vocabulary;
@@ -69,6 +70,8 @@ impl Script {
     }
 
     fn read(source: &str) -> Self {
+        let normalized = ssml::normalized(source);
+        let source = normalized.as_deref().unwrap_or(source);
         let mut document = markdown::read(source);
         tags::claim(&mut document);
         citations::claim(&mut document);
@@ -123,5 +126,50 @@ mod tests {
         validate(&composition, &Limits::default()).unwrap();
         assert!(Rc::ptr_eq(&first, &Script::parse(text)));
         assert_eq!(Script::parse("Bye.").for_voice().text, "Bye.");
+    }
+
+    #[test]
+    fn ssml_is_read_as_xml() {
+        let plain =
+            r#"<speak>Fish &amp; chips <break time="1s"/> cost <emphasis>less</emphasis>.</speak>"#;
+        let read = |source: &str| {
+            let script = Script::parse(source);
+            [script.by_default().unwrap(), script.for_voice()].map(|reading| {
+                let marks = Vec::from_iter(reading.marks.iter().map(|mark| mark.text.clone()));
+                (reading.text, marks)
+            })
+        };
+        assert_eq!(read(plain)[0].0, "Fish & chips cost less.");
+        for source in [
+            format!(
+                "<?xml version=\"1.0\"?>\n<!DOCTYPE speak PUBLIC \"-//W3C//DTD SYNTHESIS 1.0//EN\" \"synthesis.dtd\">\n{plain}"
+            ),
+            plain.replace("chips", "chips<!-- <b>was</b> fries -->"),
+            plain.replace("Fish &amp; chips", "<![CDATA[Fish & chips]]>"),
+            plain
+                .replace("Fish ", "\n    Fish\n\n    ")
+                .replace("less", "\n        less\n    "),
+        ] {
+            assert_eq!(read(&source), read(plain), "{source}");
+        }
+        let prose = "<b>One</b>\ntwo";
+        assert_eq!(Script::parse(prose).for_voice().text, "One\ntwo");
+    }
+
+    #[test]
+    fn underscores_in_a_user_name_are_no_emphasis() {
+        for (source, expected) in [
+            ("By @__bo__ and @_al_", "By @__bo__ and @_al_"),
+            ("By __bo__", "By bo"),
+        ] {
+            let script = Script::parse(source);
+            assert_eq!(script.for_voice().text, expected);
+            assert_eq!(
+                script
+                    .by_default()
+                    .map_or(source.to_owned(), |reading| reading.text),
+                expected
+            );
+        }
     }
 }
