@@ -11,6 +11,7 @@ mod movie;
 mod pictures;
 mod protection;
 mod samples;
+mod segment_index;
 mod sounds;
 
 use fields::{Fields, boxes, find};
@@ -89,16 +90,20 @@ pub(super) fn read(input: &mut Input) -> Result<Contents, MediaError> {
             .retain(|packet| packet.offset.saturating_add(u64::from(packet.size)) <= file_length);
         lost += before - one.track.packets.len();
     }
-    if lost > 0 || walk.is_cut {
+    let indexed = walk.index.lost_duration();
+    if lost > 0 || walk.is_cut || indexed.is_some() {
         findings.push(Finding::Truncated);
         if walk.fragments.is_empty() {
             findings.extend(traced.iter().enumerate().filter_map(|(index, one)| {
                 let (track, nanos) = (Some(index), one.missing());
                 (nanos > 0).then_some(Finding::Missing { track, nanos })
             }));
-        } else if let Some(ticks) = fragmented_duration(&moov) {
+        } else if let Some(nanos) = fragmented_duration(&moov)
+            .map(|ticks| movie.nanos(ticks))
+            .max(indexed)
+        {
             let tracks = traced.iter().map(|one| &one.track);
-            findings.extend(Finding::short_of(movie.nanos(ticks), tracks));
+            findings.extend(Finding::short_of(nanos, tracks));
         }
     }
     Ok(Contents {
@@ -117,6 +122,7 @@ struct Walk {
     fragments: Vec<(u64, u64, u64)>,
     /// The offsets of further `ftyp` boxes: concatenated files, or repeated initialisation segments.
     restarts: Vec<u64>,
+    index: segment_index::SegmentIndex,
     /// A box reaches beyond the file.
     is_cut: bool,
 }
@@ -156,6 +162,9 @@ impl Walk {
                         )));
                     }
                     self.moov = Some(body);
+                }
+                b"sidx" if whole && size <= segment_index::MAX_BYTES => {
+                    self.index.add(input.exact(body.0, body.1)?, length - end);
                 }
                 b"ftyp" if self.moov.is_some() => self.restarts.push(at),
                 b"moof" if whole && size <= MAX_MOOV => {

@@ -67,10 +67,11 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
         next.unwrap_or(length),
         u32::from_le_bytes,
     )?;
-    // Streaming writers declare the largest length, signed or unsigned.
+    // Streaming writers declare the largest length, signed or unsigned, or a round one.
     let is_cut = declared_end > length
         && !(0x7fff_0000..=0x8000_0000).contains(&size)
         && size < 0xffff_ff00
+        && !(size >= 1_000_000_000 && size.is_multiple_of(100_000_000))
         && size != length;
     let (codec, config) = match format.codec() {
         // Packets of those are of no fixed size, and the file does not state where each begins.
@@ -127,7 +128,16 @@ pub(super) fn read(input: &mut Input, offset: u64) -> Result<Link, MediaError> {
 pub(super) fn missing_blocks(track: &Track, stated: u64) -> Option<Finding> {
     /// Streaming writers state this much or more.
     const UNKNOWN: u64 = 0x7f00_0000;
-    let first = track.packets.first().filter(|_| stated < UNKNOWN)?;
+    /// A resampler in a pipe, such as `sox`, scales that, at most to this. The file then has a small part of it.
+    const SCALED: u64 = 256 << 20;
+    const SMALL_PART: u64 = 16;
+    let present: u64 = track
+        .packets
+        .iter()
+        .map(|packet| u64::from(packet.size))
+        .sum();
+    let is_placeholder = stated >= UNKNOWN || stated >= SCALED && present < stated / SMALL_PART;
+    let first = track.packets.first().filter(|_| !is_placeholder)?;
     let ticks = (stated * u64::from(first.duration)).checked_div(first.size.into())?;
     Finding::short_of(track.clock.nanos(i64::try_from(ticks).ok()?), [track])
 }
