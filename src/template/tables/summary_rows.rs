@@ -6,6 +6,7 @@ use csv::StringRecord;
 use framelane_composition::{Warning, WarningCode};
 
 use super::csv_records::{Record, is_same_name};
+use super::row_slips::is_note;
 use crate::notation::{self, Mark};
 
 /// Labels by themselves, and as the first or last word of one, as in `South total`.
@@ -173,6 +174,8 @@ impl Candidate {
 pub(super) struct SummaryRows {
     headers: Vec<usize>,
     totals: Vec<usize>,
+    /// The sums that are rendered: subtotals, and totals that are not last.
+    sums: Vec<usize>,
 }
 
 impl SummaryRows {
@@ -192,7 +195,13 @@ impl SummaryRows {
             }
         }
         if has_label {
-            found.totals = totals(rows().filter(|row| !found.contains(row.number)), width);
+            let data = || rows().filter(|row| !found.contains(row.number));
+            let mut sums = totals(data(), width);
+            let last = data().filter(|row| !is_note(&row.cells, width)).last();
+            let last = last.filter(|row| label_of(&row.cells) == Some(Label::Whole));
+            let total = sums.pop_if(|number| last.is_some_and(|row| row.number == *number));
+            found.totals.extend(total);
+            found.sums = sums;
         }
         found
     }
@@ -205,8 +214,15 @@ impl SummaryRows {
 
     pub(super) fn warnings(&self) -> impl Iterator<Item = Warning> {
         let kinds = [
-            (&self.headers, "it repeats the header"),
-            (&self.totals, "it is the total of other rows"),
+            (&self.headers, "it repeats the header, and was skipped"),
+            (
+                &self.totals,
+                "it is the total of the other rows, and was skipped",
+            ),
+            (
+                &self.sums,
+                "it looks like the total of other rows, and is rendered too; if it is one, exclude it with where (--where in the CLI)",
+            ),
         ];
         let found = kinds.into_iter().filter(|(rows, _)| !rows.is_empty());
         found.map(|(rows, cause)| {
@@ -215,10 +231,7 @@ impl SummaryRows {
                 0 => String::new(),
                 count => format!(" and {count} later rows"),
             };
-            let message = format!(
-                "file row {}{more}: {cause}, and was skipped",
-                named.join(", ")
-            );
+            let message = format!("file row {}{more}: {cause}", named.join(", "));
             Warning::of("rows", WarningCode::SuspiciousValue, message)
         })
     }
@@ -226,10 +239,7 @@ impl SummaryRows {
 
 /// Whether a record is the header again. Directly below the header, a merged cell may continue it.
 fn repeats(header: &Record, width: usize, record: &Record) -> bool {
-    // In a single column, "Name" may be a value of "name".
-    let is_same = |(name, cell): (&str, &str)| {
-        is_same_name(name, cell) && (width > 1 || cell.contains(name.trim()))
-    };
+    let is_same = |(name, cell): (&str, &str)| is_same_name(name, cell);
     let mut pairs = header.cells.iter().zip(&record.cells).take(width);
     let is_second_level = record.number == header.number + 1
         && pairs
@@ -242,7 +252,8 @@ fn repeats(header: &Record, width: usize, record: &Record) -> bool {
             .cells
             .iter()
             .all(|cell| notation::lone_number(cell).is_none());
-    is_second_level || record.cells.len() >= width && pairs.all(is_same)
+    // In a single column, "word" may be a value of `word`.
+    is_second_level || width > 1 && record.cells.len() >= width && pairs.all(is_same)
 }
 
 /// The labelled rows that equal the sum of the rows since the last total, of all rows before them, or of all others.
@@ -297,14 +308,31 @@ mod tests {
             .iter()
             .filter_map(|row| row.values.get("name")?.as_str());
         let messages = parsed.warnings.iter().map(|warning| &*warning.message);
-        let skipped = messages.filter(|message| message.ends_with("was skipped"));
+        let skipped = messages.filter(|message| {
+            message.ends_with("was skipped") || message.contains("total of other")
+        });
         (Vec::from_iter(names).join(" "), skipped.collect())
     }
 
     #[test]
     fn repeated_headers_and_totals_are_skipped_and_reported() {
         for (csv, names, report) in [
-            ("name/A/name/B", "A B", "file row 3: it repeats the header"),
+            ("name/A/name/B", "A name B", ""),
+            (
+                "name,n/Soup,4/Salad,5/Dim Sum,9",
+                "Soup Salad Dim Sum",
+                "file row 4: it looks like",
+            ),
+            (
+                "name,n/Basic,10/Plus,20/Total Care,30",
+                "Basic Plus Total Care",
+                "file row 4: it looks like",
+            ),
+            (
+                "name,n/A,10/B,20/Total,30/Prices without tax,",
+                "A B Prices without tax",
+                "file row 4: it is the total",
+            ),
             (
                 "name,n/A,1//\u{feff}\"Name\",N/B,2",
                 "A B",
@@ -315,7 +343,11 @@ mod tests {
                 "A B",
                 "file row 4: it is the total",
             ),
-            ("name,n/TOTAL:,30/A,10/B,20", "A B", "file row 2:"),
+            (
+                "name,n/TOTAL:,30/A,10/B,20",
+                "TOTAL: A B",
+                "file row 2: it looks like",
+            ),
             (
                 "id,name,n/7,A,10/8,B,20/,Grand total,30",
                 "A B",
@@ -333,8 +365,8 @@ mod tests {
             ),
             (
                 "name,n/A,4/B,5/N total,9/C,6/D,7/Subtotal,13/Total,22",
-                "A B C D",
-                "file row 4, 7, 8:",
+                "A B N total C D Subtotal",
+                "file row 8: it is the total of the other rows, and was skippedfile row 4, 7: it looks like",
             ),
             (
                 "name,n/Shell,50/Total,40/BP,30/Total,120",
