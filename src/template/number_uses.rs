@@ -43,6 +43,16 @@ impl Shown {
         self.0.contains(unit)
     }
 
+    pub(super) fn has_currency(&self) -> bool {
+        let is_currency = |unit: &Unit| {
+            matches!(
+                unit,
+                Unit::Currency(_) | Unit::CurrencyVariable(_) | Unit::CurrencyField(_)
+            )
+        };
+        self.0.iter().any(is_currency)
+    }
+
     /// Whether an amount in `written` is shown only in other currencies. `look_up` gives one that is not literal.
     pub(super) fn contradicts<'a>(
         &'a self,

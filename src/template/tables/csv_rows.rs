@@ -385,6 +385,7 @@ impl TableReader<'_> {
         }
         rows.extend(group.map(finished));
         warnings.extend(cell_warnings.finish());
+        warnings.extend(presenter.into_iter().flat_map(Presenter::warnings));
         for warning in &mut warnings {
             item_columns.reindex(&mut warning.path, "");
         }

@@ -7,7 +7,7 @@ use ssfmt::ast::{Condition, DatePart, FormatPart, FormatType, Section};
 use ssfmt::{DateSystem, FormatOptions, NumberFormat};
 
 use super::formats::{END_OF_DATES, MAX_CODE_CHARACTERS, digits};
-use super::localiser::{DECIMAL, FULL_DATE, GROUP, Localiser, NAME, SLASH};
+use super::localiser::{DECIMAL, FULL_DATE, FULL_TIME, GROUP, Localiser, NAME, SLASH};
 use crate::format::parse_locale;
 
 /// Stands for `General`, which ssfmt cuts to 11 characters and puts before any prefix.
@@ -18,8 +18,10 @@ const LANGUAGES: &str = "ar bg ca zh cs da de el en es fi fr he hu is it ja ko n
                          lv lt tg fa vi hy az eu";
 /// The tokens that ssfmt misreads or lacks, after those in which their characters are literal.
 static TOKENS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?is)"[^"]*"|\\.|[_*].|\[[^\]]*\]|general|am/pm|a/p|e[+-]|[gerb]|aaa"#)
-        .expect("it is a pattern")
+    Regex::new(
+        r#"(?is)"[^"]*"|\\.|[_*].|\[[^\]]*\]|general|am/pm|a/p|e[+-]|r\\?\$|h\.|s\.0?|[0#?]\.[0#?]?|[gerb]|aaa"#,
+    )
+    .expect("it is a pattern")
 });
 
 /// A number format.
@@ -60,6 +62,12 @@ fn prepared(code: &str) -> Option<(String, Option<String>)> {
             && !lower.starts_with("[natnum");
         match lower.as_bytes() {
             b"general" => format!("\"{GENERAL}\""),
+            // Brazil's currency is no era.
+            [b'r', .., b'$'] => "\"R$\"".to_owned(),
+            // ssfmt drops a point after hours or seconds.
+            [unit @ (b'h' | b's'), b'.'] => format!("{}\\.", char::from(*unit)),
+            // It also drops one without decimals.
+            [digit @ (b'0' | b'#' | b'?'), b'.'] => format!("{}\"{DECIMAL}\"", char::from(*digit)),
             [b'_', ..] => "\" \"".to_owned(),
             [b'*', ..] => String::new(),
             _ => token.to_owned(),
@@ -72,6 +80,14 @@ fn prepared(code: &str) -> Option<(String, Option<String>)> {
 fn language(tag: &str) -> Option<Localiser> {
     let tag = match u32::from_str_radix(tag, 16) {
         Ok(id) if (id >> 16) & 0xff > 2 => return None,
+        // Croatian shares its primary ID.
+        Ok(id) if id & 0x3ff == 0x1a => match (id & 0xffff) >> 10 {
+            2 | 6 | 9 | 11 | 28 | 31 => "sr-Latn",
+            3 | 7 | 10 | 12 | 27 => "sr-Cyrl",
+            5 | 26 | 30 => "bs",
+            8 | 25 => "bs-Cyrl",
+            _ => "hr",
+        },
         Ok(id) => LANGUAGES
             .split(' ')
             .nth(((id & 0x3ff) as usize).checked_sub(1)?)?,
@@ -119,12 +135,20 @@ fn date_parts(parts: &[FormatPart]) -> Vec<FormatPart> {
     parts.iter().enumerate().flat_map(marked).collect()
 }
 
-/// "Long Date", which Excel shows as the system's locale does.
-fn full_date() -> Vec<FormatPart> {
-    let dash = || FormatPart::Literal("-".into());
-    let [year, month, day] =
-        [DatePart::Year4, DatePart::Month2, DatePart::Day2].map(FormatPart::DatePart);
-    name(FULL_DATE, &[year, dash(), month, dash(), day])
+/// The parts of "Long Date" or "Time", which Excel shows as the system's locale does.
+fn system_format(tag: &str) -> Option<Vec<FormatPart>> {
+    use DatePart::{Day2, Hour2, Minute2, Month2, Second2, Year4};
+    let (style, separator, fields) = match tag {
+        "f800" | "x-sysdate" => (FULL_DATE, "-", [Year4, Month2, Day2]),
+        "f400" | "x-systime" => (FULL_TIME, ":", [Hour2, Minute2, Second2]),
+        _ => return None,
+    };
+    let [first, second, third] = fields.map(FormatPart::DatePart);
+    let separator = || FormatPart::Literal(separator.into());
+    Some(name(
+        style,
+        &[first, separator(), second, separator(), third],
+    ))
 }
 
 /// The literals before, between and after a text section's `@`.
@@ -140,7 +164,7 @@ fn affixes(section: &Section) -> Vec<String> {
 }
 
 impl NumberSection {
-    fn new(sections: &[Section], index: usize, is_full_date: bool) -> Self {
+    fn new(sections: &[Section], index: usize, system: Option<&[FormatPart]>) -> Self {
         let mut section = sections[index].clone();
         let implied = match (index, sections.len()) {
             (0, 2) => Some(Condition::GreaterOrEqual(0.0)),
@@ -158,11 +182,8 @@ impl NumberSection {
         // A text has no colour, which is the only sign in `0;[Red]0`.
         let has_sign = is_negative && (index == 0 || section.parts != sections[0].parts);
         if section.has_date_parts() {
-            section.parts = if is_full_date {
-                full_date()
-            } else {
-                date_parts(&section.parts)
-            };
+            section.parts = system.map_or_else(|| date_parts(&section.parts), <[_]>::to_vec);
+            section.metadata.has_ampm &= system.is_none();
         }
         Self {
             condition,
@@ -193,11 +214,10 @@ impl Display {
             affixes = Some(self::affixes(text));
             sections = numbers;
         }
-        let is_full_date = matches!(tag.as_deref(), Some("f800" | "x-sysdate"));
+        let system = tag.as_deref().and_then(system_format);
         let language = match tag.as_deref() {
-            Some("f800" | "x-sysdate" | "f400" | "x-systime") | None => None,
-            Some(_) if !format.is_date_format() => None,
-            Some(tag) => Some(language(tag)?),
+            Some(tag) if system.is_none() && format.is_date_format() => Some(language(tag)?),
+            _ => None,
         };
         let mut options = FormatOptions::default();
         options.locale.decimal_separator = DECIMAL;
@@ -205,7 +225,7 @@ impl Display {
         if is_1904 {
             options.date_system = DateSystem::Date1904;
         }
-        let section = |index| NumberSection::new(sections, index, is_full_date);
+        let section = |index| NumberSection::new(sections, index, system.as_deref());
         Some(Self {
             sections: (0..sections.len()).map(section).collect(),
             affixes,
@@ -244,8 +264,13 @@ impl Display {
         if text.contains(GENERAL) {
             text = text.replace(GENERAL, &general());
         }
-        // `0.##` leaves its point behind an integer.
-        if let Some((before, after)) = text.split_once(DECIMAL)
+        // `0.##` leaves its point behind an integer. That of `0.--` is meant.
+        let has_places = section
+            .parts
+            .windows(2)
+            .any(|pair| matches!(pair, [FormatPart::DecimalPoint, FormatPart::Digit(_)]));
+        if has_places
+            && let Some((before, after)) = text.split_once(DECIMAL)
             && !after.starts_with(|next: char| next.is_ascii_digit())
         {
             text = [before, after].concat();

@@ -108,6 +108,9 @@ impl Layout {
         for table in relationships.values().filter(|one| one.kind == "table") {
             package.scan(&resolve(path, &table.target), |event| filters.visit(event))?;
         }
+        if filters.is_in_filter_mode && !filters.has_auto_filter {
+            filters.active.push(0..=u32::MAX);
+        }
         layout.filtered = cells.hidden_rows;
         layout
             .filtered
@@ -158,6 +161,9 @@ struct Filters {
     current: Option<RangeInclusive<u32>>,
     /// A saved view's filter is not applied.
     is_in_view: bool,
+    /// An advanced filter shows only in the sheet's `filterMode`.
+    is_in_filter_mode: bool,
+    has_auto_filter: bool,
 }
 
 impl Filters {
@@ -165,7 +171,9 @@ impl Filters {
         match event {
             Event::Start(element) => match element.local_name().as_ref() {
                 "customSheetViews" => self.is_in_view = true,
+                "sheetPr" => self.is_in_filter_mode = is_set(element, "filterMode"),
                 "autoFilter" if !self.is_in_view => {
+                    self.has_auto_filter = true;
                     // Some writers give only the header's cells.
                     self.current = Some(match corners(element) {
                         Some((first, last)) if last.row > first.row => first.row + 1..=last.row,

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use calamine::DataRef;
+
+use super::formats::digits;
 use super::layout::Position;
 use super::{Workbook, WorkbookError};
 
@@ -38,9 +41,14 @@ impl LinkFormulas {
         Ok(found)
     }
 
-    pub(super) fn observe(&mut self, position: Position, value: &str) {
+    /// `&` takes a number without its format.
+    pub(super) fn observe(&mut self, position: Position, data: &DataRef<'_>, text: &str) {
         if let Some(slot) = self.cells.get_mut(&position) {
-            *slot = Some(value.to_owned());
+            *slot = Some(match data {
+                DataRef::Float(number) => digits(*number),
+                DataRef::DateTime(serial) => digits(serial.as_f64()),
+                _ => text.to_owned(),
+            });
         }
     }
 

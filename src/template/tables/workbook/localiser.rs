@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use icu_datetime::FixedCalendarDateTimeFormatter;
-use icu_datetime::fieldsets::YMDE;
 use icu_datetime::fieldsets::enums::CompositeDateTimeFieldSet;
+use icu_datetime::fieldsets::{T, YMDE};
 use icu_datetime::input::{Date, DateTime, Time};
 use icu_datetime::pattern::{DateTimePattern, FixedCalendarDateTimeNames};
+use icu_datetime::{FixedCalendarDateTimeFormatter, NoCalendarFormatter};
 use icu_locale_core::Locale;
 use writeable::TryWriteable as _;
 
@@ -19,6 +19,8 @@ pub(super) const SLASH: char = '\u{fdd5}';
 /// It surrounds a CLDR pattern and an English abbreviation, as in `MMMM:Mar`, or [`FULL_DATE`] and an ISO date.
 pub(super) const NAME: char = '\u{fdd2}';
 pub(super) const FULL_DATE: &str = "full";
+/// It precedes an ISO time.
+pub(super) const FULL_TIME: &str = "time";
 
 pub(super) struct Localiser {
     locale: Locale,
@@ -94,6 +96,15 @@ impl Localiser {
                 let [month, day_of_month] = [day.month(), day.day()].map(i8::unsigned_abs);
                 let date = Date::try_new_gregorian(day.year().into(), month, day_of_month).ok()?;
                 return Some(self.full_dates.as_ref()?.format(&date).to_string());
+            }
+            FULL_TIME => {
+                let time: jiff::civil::Time = key.parse().ok()?;
+                let [hour, minute, second] =
+                    [time.hour(), time.minute(), time.second()].map(i8::unsigned_abs);
+                let time = Time::try_new(hour, minute, second, 0).ok()?;
+                let formatter =
+                    NoCalendarFormatter::try_new((&self.locale).into(), T::hms()).ok()?;
+                return Some(formatter.format(&time).to_string().replace('\u{202f}', " "));
             }
             "MMM" | "MMMM" | "LLL" | "LLLL" => {
                 Date::try_new_gregorian(2023, number(&english.month_names_short)?, 1)

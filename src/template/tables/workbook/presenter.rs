@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use csv::StringRecord;
-use framelane_composition::steps;
+use framelane_composition::{Warning, WarningCode, steps};
 use icu_locale_core::Locale;
 
 use super::annotations::{Annotations, Tag};
@@ -12,6 +12,7 @@ use super::uses::Uses;
 use crate::expression::RowScope;
 use crate::format::DEFAULT_LOCALE;
 use crate::numbers::NumberReader;
+use crate::slips::unindexed;
 use crate::tables::cells::{Column, values_of};
 use crate::tables::mapping::Mapped;
 use crate::tables::reading::TableReader;
@@ -47,6 +48,8 @@ pub(crate) struct Presenter<'a> {
     has_variable_locale: bool,
     /// For the latest row.
     localiser: Option<Localiser>,
+    /// For the path of each number that the template would show more exactly than its cell does, the first such row.
+    rounded: BTreeMap<String, usize>,
 }
 
 fn locale_of(template: &Template, given: &[&Values]) -> Locale {
@@ -105,6 +108,7 @@ impl<'a> Presenter<'a> {
             locale: locale_of(template, &[shared, &template.values]),
             has_variable_locale: locale.is_some_and(|tag| tag.contains("{{")),
             localiser: None,
+            rounded: BTreeMap::new(),
         })
     }
 
@@ -158,6 +162,19 @@ impl<'a> Presenter<'a> {
         cells: &[String],
     ) -> Vec<Option<String>> {
         let value = |column: &Column<'_>| cells.get(column.index).map_or("", String::as_str);
+        for column in targets
+            .iter()
+            .filter(|column| matches!(column.target.variable.kind, Kind::Number { .. }))
+        {
+            let shown = self.annotations.get(row, column.index, Tag::Number);
+            if shown.is_some_and(|shown| hides_decimals(value(column), shown)) {
+                let path = unindexed(&column.target.path());
+                let is_price = self.template.shown(&path).has_currency();
+                if is_price || self.template.drawn.contains(&path) {
+                    self.rounded.entry(path).or_insert(row);
+                }
+            }
+        }
         let own_locale = self.has_variable_locale.then(|| {
             let texts = targets.iter().filter(|column| {
                 matches!(column.target.root().kind, Kind::Enum(_) | Kind::Text { .. })
@@ -180,6 +197,17 @@ impl<'a> Presenter<'a> {
             )
         };
         targets.iter().zip(&self.forms).map(cell).collect()
+    }
+
+    /// The warnings about the rows that were presented.
+    pub(crate) fn warnings(self) -> impl Iterator<Item = Warning> {
+        self.rounded.into_iter().map(|(path, row)| {
+        let name = path.trim_start_matches("values.");
+        let message = format!(
+            "first in file row {row}: the cell shows a rounded number, but {name} gets all its decimals; round it in the template, or make it a text"
+        );
+        Warning::of("rows", WarningCode::SuspiciousValue, message)
+    })
     }
 }
 
@@ -206,6 +234,15 @@ fn present(
             None => note(Tag::Text).map(str::to_owned),
         },
     }
+}
+
+/// Whether a cell shows fewer decimals than its value has, and fewer than a price does.
+fn hides_decimals(value: &str, shown: &str) -> bool {
+    let decimals = |text: &str, mark: char| {
+        let fraction = text.split_once(mark).map_or("", |(_, fraction)| fraction);
+        fraction.bytes().take_while(u8::is_ascii_digit).count()
+    };
+    shown != value && !value.contains(':') && decimals(shown, DECIMAL) < decimals(value, '.').min(2)
 }
 
 /// `$19.9` as `$19.90`, if that is what it shows.

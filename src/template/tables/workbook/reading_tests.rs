@@ -562,3 +562,5 @@ fn a_dimension_of_whole_rows_is_read() {
     };
     assert_eq!(book.convert(false).unwrap(), "a\nAna\n");
 }
+
+mod excel;

@@ -86,7 +86,7 @@ pub(super) fn convert(
             shown = note(cell.get_value(), &value, display.as_mut(), is_1904).unwrap_or_default();
         }
         if !is_uncalculated {
-            writer.formulas.observe(position, &value);
+            writer.formulas.observe(position, cell.get_value(), &value);
         }
         row.insert(column, Cell { value, shown });
     }
