@@ -292,7 +292,7 @@ goldens! {
         ("/elements/0/text", json!("日本语の字幕")),
         |p| { let [left, _, right, _] = p.ink(); assert!((right - left).abs_diff(240) <= 8, "{:?}", p.ink()); };
     text_without_a_glyph_shows_boxes:
-        scene(&[text("a\u{12000}b", &json!({ "font_size": 60 }))]),
+        scene(&[text("a\u{10480}b", &json!({ "font_size": 60 }))]),
         ("/elements/0/text", json!("ab")),
         |p| assert!(p.mean(0) > 1.0);
     text_enlarged_stays_sharp:

@@ -38,13 +38,16 @@ impl WarningCode {
             Self::PersonNotFound => (Picture, Self::BackgroundUncertain),
             Self::PlaceholderUnfilled => (OfField, Self::PlaceholderIgnored),
             Self::UnitMistaken => (OfField, Self::SuspiciousUnit),
-            Self::TextEmpty | Self::FormulaError => (Any, Self::SuspiciousValue),
+            Self::TextEmpty | Self::FormulaError | Self::ListEmpty => (Any, Self::SuspiciousValue),
             Self::CurrencyMismatch => (Any, Self::UnusedData),
             Self::HtmlDrawn => (Picture, Self::SuspiciousValue),
             Self::TimeZoneUnknown => (Any, Self::SuspiciousExpression),
             Self::RedactionUncovered => (Picture, Self::BackdropUncovered),
             Self::FitRequired => (Picture, Self::SourceCropped),
             Self::CutsAfterEnd => (Any, Self::Clamped),
+            Self::CuesMissing => (Any, Self::CaptionsEmpty),
+
+            Self::SvgLabelsMissing => (Picture, Self::TracksIgnored),
             Self::SourceIncomplete => (Any, Self::SourceDamaged),
             _ => return None,
         })

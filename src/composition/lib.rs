@@ -4,6 +4,7 @@ mod canonical;
 mod capabilities;
 pub mod capability;
 mod captions;
+pub mod characters;
 pub mod charset;
 mod check;
 mod contract;
@@ -44,6 +45,7 @@ pub mod writing;
 pub use canonical::{body_digest, canonical_bytes};
 pub use capabilities::{Capabilities, FeatureList, capabilities};
 pub use captions::Caption;
+pub use check::fractions::{Fraction, fractions};
 pub use check::{
     validate, validate_import, validate_probe, validate_transcription, validate_upload,
     validate_webhook,
@@ -77,7 +79,7 @@ pub use fields::report::{item, member};
 pub use fields::suggest::nearest;
 pub use fields::type_name;
 pub use fields::typed::Typed;
-pub use font_names::{FaceName, family_names};
+pub use font_names::{FaceName, family_names, without_foundry};
 pub use generated_path::PathFit;
 pub use han_forms::{HanContext, HanForms};
 pub use json::{Json, MAX_DEPTH, ParseError};
@@ -94,8 +96,8 @@ pub use schema::{
     editor_schema, json_schema, probe_schema, request_schemas, transcribe_schema, webhook_schema,
 };
 pub use schema::{remove_background_schema, speak_schema};
-pub use source_use::SourceNeed;
 pub use source_use::SourcePositions;
+pub use source_use::{ASSET_PATH, SourceNeed};
 pub use source_use::{SourceKind, SourceUse};
 pub use values::{Length, Rgba, Size, TrackChoice};
 pub use warning_codes::{WarningCode, WarningSeverity};

@@ -29,6 +29,17 @@ pub enum Container {
     Wav,
 }
 
+/// The profiles of H.264.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Profile {
+    /// High, with B-frames.
+    High,
+    /// Main, without B-frames.
+    Main,
+    /// Constrained Baseline.
+    Baseline,
+}
+
 /// How the pictures of a finished file are coded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum VideoCodec {
@@ -191,6 +202,8 @@ pub struct Coding {
     pub codec: Option<VideoCodec>,
     /// Their transparency is kept.
     pub alpha: bool,
+    /// That of H.264. `None`: High.
+    pub profile: Option<Profile>,
 }
 
 impl Coding {

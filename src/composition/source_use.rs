@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::{Composition, Element, ElementKind};
 use crate::output::{SoundCodec, VideoCodec};
 
+/// What precedes the ID in the URL of an upload or an import.
+pub const ASSET_PATH: &str = "/v1/sources/";
+
 /// One distinct file, at the place that names it first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceUse {

@@ -97,7 +97,7 @@ warning_codes! {
             cause: "Text without a `text_color` rests both on a dark and on a light background, so that [no colour suits it](corrections.md#contrast)",
             remedy: "Split the text, set `text_color`, or add an outline, a shadow or a background";
         TextEmpty = "text_empty", Failure,
-            cause: "A required text variable that is drawn or spoken is empty",
+            cause: "A required text variable that is drawn or spoken is empty, except a list's field that is a whole text, as a table's cell is",
             remedy: "Give it a value, or declare `\"default\": \"\"`";
         CurrencyMismatch = "currency_mismatch", Failure,
             cause: "An amount such as `€19.90` is shown in another currency, without being converted",
@@ -112,37 +112,46 @@ warning_codes! {
             cause: "A time such as `14:30 BST` names a zone from which it cannot be converted to `time_zone`",
             remedy: "Write a date with an offset, as in `2026-07-01T14:30+01:00`";
         PlaceholderUnfilled = "placeholder_unfilled", Failure,
-            cause: "`{{name}}` without `variables`, or `{name}` with it, would be drawn or spoken as it is",
+            cause: "`{{name}}` without `variables`, or `{name}` or `{% if %}` with it, would be drawn or spoken as it is",
             remedy: "Use double braces, and declare the variable";
         GlyphUnavailable = "glyph_unavailable", Failure,
-            cause: "No font has a letter or digit of the text",
+            cause: "No font has a letter, digit or currency sign of the text",
             remedy: "[Add a font](operations/fonts.md) that covers it, or use `font_url`";
         FontNotInstalled = "font_not_installed", Failure,
             cause: "No family of a drawn text's `font_family` is installed",
             remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or name a fallback, as in `\"Lato, sans-serif\"`";
         UnitMistaken = "unit_mistaken", Failure,
-            cause: "A literal `opacity` or `volume`, which are percentages, is above 0 and up to 1, or a text's `stroke_width`, which is in em, is 1 or more; a value such as `38%` is used where 0.38 is needed",
+            cause: "A literal is a factor in a percent field (`opacity: 0.8`, `scale: 1.5`) or a fraction in a pixel field (`x: 0.9`, but not a shape's size), or all its keyframes are; a text's `stroke_width`, which is in em, is 1 or more; a value such as `38%` is used where 0.38 is needed",
             remedy: "Use the value that the message suggests";
         PresetNotFound = "preset_not_found", Failure,
             cause: "`animation_preset` names no preset",
             remedy: "Use a name from the [catalogue](elements/catalogue.md)";
         CutsAfterEnd = "cuts_after_end", Failure,
-            cause: "All ranges of `remove` start after the source's end",
+            cause: "All ranges of `remove` start after the source's end, and are not one range whose `end` is at least ten times its `start`",
             remedy: "Give the ranges in seconds of the source";
         ElementCovered = "element_covered", Failure,
-            cause: "A full-frame video hides an image, shape or scene throughout, and neither states a `z_index`",
+            cause: "An image, video, waveform or shape is [never seen](elements/README.md#stacking-order), or a full-frame video hides a scene, and neither states a `z_index`",
             remedy: "Raise its `z_index`; see the [stacking order](elements/README.md#stacking-order)";
         ClipsOverlap = "clips_overlap", Failure,
-            cause: "Two audible full-frame videos of different sources start together, and neither states a `z_index`",
+            cause: "Two audible full-frame videos of different sources start together, neither states a `z_index`, and the upper one states no end or `volume`",
             remedy: "Set the second one's `time`, or put each into a scene";
         QrUnreadable = "qr_unreadable", Failure,
-            cause: "A [QR code](elements/shape.md#qr-codes) is cut off, covered, or has under 2 pixels per module",
-            remedy: "Enlarge or move it, shorten its text, or reduce `border_radius`";
+            cause: "A [QR code](elements/shape.md#qr-codes) is cut off, covered, nearly white, or has under 2 pixels per module",
+            remedy: "Enlarge or move it, use a dark `fill`, shorten its text, or reduce `border_radius`";
+        CuesMissing = "cues_missing", Failure,
+            cause: "A caption file has no cues",
+            remedy: "Check the file, or remove the element";
+        ListEmpty = "list_empty", Failure,
+            cause: "A `repeat` makes no copy, and the composition has nothing else to show",
+            remedy: "Give the list an item, or add an element with `unless`";
+        SvgLabelsMissing = "svg_labels_missing", Failure,
+            cause: "An SVG has its text as HTML in a `foreignObject`, without a fallback",
+            remedy: "Export it with plain text, as with Mermaid's `htmlLabels: false`, or as PNG";
         SourceIncomplete = "source_incomplete", Failure,
             cause: "The file is truncated: its container states a length, and over 0.5 s of what would play is missing",
             remedy: "Upload the whole file, or end the clip where the file ends";
         ImageIncomplete = "image_incomplete", Failure,
-            cause: "A still image decodes only in part",
+            cause: "A still image decodes only in part, or an animated one is truncated",
             remedy: "Upload the whole file";
         AudioUndecodable = "audio_undecodable", Failure,
             cause: "An audible element has audio, but no track that can be decoded",
@@ -178,7 +187,7 @@ warning_codes! {
             cause: "A batch with `skip_invalid` has [invalid rows](batches.md#invalid-rows), and renders only the others",
             remedy: "Correct the rows that the manifest lists as `invalid`";
         PlaceholderIgnored = "placeholder_ignored", Warning,
-            cause: "A Jinja statement is drawn as it is, or a placeholder that is escaped or in a monospaced family",
+            cause: "A placeholder or a Jinja statement that is escaped, or in a monospaced family, is drawn as it is",
             remedy: "Use double braces, and declare the variable";
         SuspiciousExpression = "suspicious_expression", Warning,
             cause: "`plural` has a form that the locale never uses, or the template calls `warn`",
@@ -244,7 +253,7 @@ warning_codes! {
             cause: "The link or Wi-Fi, contact or email record in a [QR code](elements/shape.md#qr-codes) is malformed; it is encoded as given",
             remedy: "Apply the `trim` filter to a link, or `qr_escape` to the values of a record";
         SuspiciousUnit = "suspicious_unit", Warning,
-            cause: "A factor in a percent field (`scale: 1.5`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`leading: 48`, `gap: 8`); the value is used as given",
+            cause: "A computed factor in a percent field (`scale: 1.5`), a fraction in a pixel field (`x: 0.5`), or pixels in an em or fraction field (`leading: 48`, `gap: 8`); the value is used as given",
             remedy: "Use the value that the message suggests";
         FieldWithoutEffect = "field_without_effect", Warning,
             cause: "A stroke, border, shadow or text background field lacks a field that it depends on (as `border_color` needs `border_width`), a motion or a keyframe is outside its element's time, a first keyframe has an `easing`, a `localized` counter has its own separator, an alpha mask is opaque, a luminance mask is black, a [morph](elements/scene.md#morph) has no pair or cannot move one, or keyframes, a backdrop filter, a blend mode or a waveform have no input",
@@ -292,7 +301,7 @@ warning_codes! {
             cause: "A [substitute](operations/fonts.md#names) is used for a well-known family or for that of an SVG, or `font_url` lacks letters",
             remedy: "`framelane fonts install`, [add the font](operations/fonts.md), or use `font_url`";
         MissingGlyph = "missing_glyph", Warning,
-            cause: "No font has a symbol, which is left out, or a character of an SVG",
+            cause: "No font has a symbol or an ornament, which is left out, or a character of an SVG",
             remedy: "Use a font that covers it";
         UnknownAnimationPreset = "unknown_animation_preset", Warning,
             cause: "`word_animation` overrides `animation_preset`; in the `hosted` dialect, also an unknown preset",
@@ -310,7 +319,7 @@ warning_codes! {
             cause: "The styles and positions of an ASS file are not used",
             remedy: "Style the text element";
         CaptionsEmpty = "captions_empty", Warning,
-            cause: "The caption file has no cues, or the transcribed clip no speech; the element shows nothing",
+            cause: "The transcribed clip has no speech, or its part that plays has no cues; the element shows nothing",
             remedy: "Check the file, or remove the element";
         MarkupIgnored = "markup_ignored", Warning,
             cause: "`speech` or `script` has [markup](voices.md#markup), which is taken as text, or a local voice ignores a `<say-as>`",
@@ -358,7 +367,7 @@ warning_codes! {
 
     "Sources" {
         SourceShorterThanOutPoint = "source_shorter_than_out_point", Warning,
-            cause: "The source of audio, or of a video with `\"hold\": false`, ends before `out_point` or `freeze_at`, or a video's ends before `in_point`; the rest is silent or transparent",
+            cause: "The source of a video with `\"hold\": false` ends before `out_point` or `freeze_at`, or a clip's ends before `in_point`; the rest is silent or transparent",
             remedy: "Lower `out_point`";
         FramesDropped = "frames_dropped", Warning,
             cause: "A video has a higher frame rate than `format_source` gives the output, and stutters",

@@ -325,6 +325,7 @@ mod tests {
     const CODING: Coding = Coding {
         codec: Some(VideoCodec::H264),
         alpha: false,
+        profile: None,
     };
 
     #[test]

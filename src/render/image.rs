@@ -15,7 +15,7 @@ mod webp;
 mod ycbcr_tiff;
 
 use std::fs::File;
-use std::io::{BufReader, Read, Seek};
+use std::io::{Read, Seek};
 use std::path::Path;
 
 use image::metadata::Orientation;
@@ -28,7 +28,7 @@ use animation::Course;
 use downscale::{MAX_SIDE, fitted};
 use framelane_composition::WarningCode;
 use framelane_media::{Frame, FrameSource, MediaError, container};
-use framelane_timeline::{FrameTable, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
+use framelane_timeline::{FrameTable, Inspected, Matrix, MediaInfo, Notice, VideoInfo, YuvColor};
 use framelane_types::file_kind;
 pub(crate) use svg::Svg;
 
@@ -136,8 +136,8 @@ fn animated(name: &str, course: &Course, max_pixels: u64) -> Result<MediaInfo, R
     within(course.size, max_pixels)?;
     let damaged = course.is_damaged.then(|| {
         Notice::of(
-            WarningCode::SourceDamaged,
-            "the image is truncated; the available part is shown",
+            WarningCode::ImageIncomplete,
+            "the animation is truncated, and lacks frames; replace the file",
         )
     });
     let notices = damaged.into_iter().collect();
@@ -278,10 +278,14 @@ pub fn is_damaged_image(file: &Path, max_pixels: u64) -> Result<bool, RenderErro
     Ok(decode_raster(file, max_pixels)?.is_damaged)
 }
 
-/// Whether a raster image decodes to opaque pixels only. Many files have an alpha channel that they do not use.
+/// What the pixels of a raster image tell. Many files have an alpha channel that they do not use.
 #[must_use]
-pub fn is_opaque_image(file: &Path, max_pixels: u64) -> bool {
-    decode_raster(file, max_pixels).is_ok_and(|decoded| decoded.is_opaque())
+pub fn inspect_image(file: &Path, max_pixels: u64) -> Option<Inspected> {
+    let decoded = decode_raster(file, max_pixels).ok()?;
+    Some(Inspected {
+        is_flat: decoded.is_flat(),
+        ..Inspected::opaque(decoded.is_opaque())
+    })
 }
 
 /// Decodes an image that is neither an SVG nor a GIF.
@@ -324,7 +328,7 @@ pub(crate) fn decode_raster(file: &Path, max_pixels: u64) -> Result<Decoded, Ren
 fn open(file: &Path, max_pixels: u64) -> Result<(Box<dyn ImageDecoder>, ImageFormat), RenderError> {
     let unreadable =
         |error: std::io::Error| RenderError::Picture(format!("file access failed: {error}"));
-    let bytes = BufReader::new(File::open(file).map_err(unreadable)?);
+    let bytes = apng::with_end(file).map_err(unreadable)?;
     let reader = limited(bytes, max_pixels).map_err(unreadable)?;
     let Some(format) = reader.format().filter(|format| is_supported(*format)) else {
         return Err(RenderError::Picture(unread(file)));

@@ -46,6 +46,7 @@ mod origins;
 mod phase_tests;
 mod piles;
 mod placeholders;
+mod prices;
 #[cfg(test)]
 mod ranking_tests;
 mod record;
@@ -338,6 +339,15 @@ impl Template {
             .link(&mut composition)
             .map_err(|error| vec![error])?;
         notes.unfilled = unfilled;
+        if let Some(path) = expansion
+            .empty_repeat
+            .as_ref()
+            .filter(|_| missing != Missing::Sample)
+        {
+            notes
+                .warnings
+                .extend(expand::nothing_left(&composition, path));
+        }
         notes.warnings.extend_from_slice(&self.warnings);
         notes.warnings.append(&mut value_warnings);
         for variable in variables.0.iter() {

@@ -53,6 +53,14 @@ fn a_placeholder_that_is_not_filled_fails() {
     for (request, expected) in [
         (says("Hi {{name}}"), unfilled),
         (says("\\{{a}} {{name}}"), unfilled),
+        (says("Hi {{First Name}}"), unfilled),
+        (says("Hi {{ $json.name }}"), unfilled),
+        (
+            filled(says("{% if name %}{{name}}"), json!("Ada")),
+            unfilled,
+        ),
+        (filled(says("{{name}}: {% off %}"), json!("{% if a %}")), ""),
+        (says("style={{ color: 'red' }}"), ""),
         (filled(says("Hi {name}"), json!("Ada")), unfilled),
         (
             audio(json!({"speech": {"text": "Hi {{name}}"}})),
@@ -100,6 +108,7 @@ fn an_empty_required_text_fails_where_it_is_drawn_or_spoken() {
             repeated("Hi {{row.name}}"),
             "text_empty values.rows[1].name",
         ),
+        (repeated("{{row.name}}"), "text_empty values.rows[1].name"),
         (
             repeated("Hi {{row.name|title}}"),
             "text_empty values.rows[1].name",
@@ -135,6 +144,11 @@ fn an_empty_required_text_fails_where_it_is_drawn_or_spoken() {
 #[test]
 fn a_literal_in_the_wrong_unit_fails_and_a_computed_one_does_not() {
     let keys = |last| json!({"opacity": [{"time": 0, "value": 0}, {"time": 1, "value": last}]});
+    let shape = |fields| json!({"elements": [with(json!({"type": "shape", "shape": "rectangle", "duration": 2}), fields)]});
+    let tracked = |kind: &str, track: &str, [from, to]: [f64; 2]| {
+        let keys = json!({track: [{"time": 0, "value": from}, {"time": 1, "value": to}]});
+        json!({"elements": [{"type": kind, "source_url": "https://example.com/a", "duration": 2, "keyframes": keys}]})
+    };
     let sound =
         |volume| audio(json!({"source_url": "https://example.com/a.mp3", "volume": volume}));
     for (request, field) in [
@@ -143,6 +157,11 @@ fn a_literal_in_the_wrong_unit_fails_and_a_computed_one_does_not() {
         (text(json!({"keyframes": keys(1)})), "keyframes.opacity"),
         (text(json!({"stroke_width": 1})), "stroke_width"),
         (sound(json!(0.3)), "volume"),
+        (text(json!({"scale": 1.5})), "scale"),
+        (text(json!({"width": 0.2})), "width"),
+        (shape(json!({"x": 0.9})), "x"),
+        (tracked("image", "scale", [1.0, 1.2]), "keyframes.scale"),
+        (tracked("audio", "volume", [0.0, 1.0]), "keyframes.volume"),
     ] {
         assert_eq!(
             failures(&request),
@@ -151,7 +170,11 @@ fn a_literal_in_the_wrong_unit_fails_and_a_computed_one_does_not() {
     }
     for request in [
         text(json!({"opacity": 0})),
-        text(json!({"opacity": 1.5, "scale": 2, "x": 0.5, "leading": 48})),
+        text(json!({"opacity": 1.5, "scale": "2%", "x": "0.5px", "leading": 48})),
+        shape(json!({"height": 0.5, "x_scale": 2})),
+        tracked("image", "x", [-500.0, 0.5]),
+        tracked("image", "scale", [1.0, 100.0]),
+        filled(text(json!({"scale": "{{name}}"})), json!(1.5)),
         text(json!({"opacity": 1, "keyframes": keys(100)})),
         text(json!({"stroke_width": 0.9})),
         filled(text(json!({"opacity": "{{name}}"})), json!(0.8)),
@@ -175,7 +198,14 @@ fn a_counter_keeps_two_written_decimals() {
             json!(2),
         ),
         (to(json!(5.0)), Value::Null),
-        (filled(to(json!("{{name}}")), json!(4.7)), Value::Null),
+        (filled(to(json!("{{name}}")), json!(4.7)), json!(1)),
+        (filled(to(json!("{{name}}")), json!(5)), Value::Null),
+        (filled(to(json!("{{name / 3}}")), json!(4.7)), Value::Null),
+        (counter(json!({"to_value": 19.9, "prefix": "$"})), json!(2)),
+        (
+            counter(json!({"to_value": 1.5, "prefix": "$", "suffix": "M"})),
+            json!(1),
+        ),
         (counter(json!({"to_value": 4.7, "decimals": 0})), json!(0)),
         (
             counter(json!({"to_value": 4.7, "format": "mm:ss"})),
@@ -200,9 +230,145 @@ fn a_counter_keeps_two_written_decimals() {
 
 #[test]
 fn an_expansion_that_is_sent_as_a_request_keeps_its_values() {
-    let fields = json!({"text": null, "opacity": "{{name / 10}}", "counter": {"to_value": "{{name}}", "prefix": "\\{{a}}"}});
+    let fields = json!({"text": null, "opacity": "{{name / 10}}", "counter": {"to_value": "{{name * 1}}", "prefix": "\\{{a}}"}});
     let request = expanded(&filled(text(fields), json!(4.7))).as_request();
     assert_eq!(failures(request.value()), "");
     let again = expanded(request.value()).json.into_value();
     assert_eq!(again["elements"][0]["counter"]["decimals"], 0);
+}
+
+#[test]
+fn a_price_has_the_decimals_of_its_currency() {
+    for (words, value, expected) in [
+        ("${{name}}", 19.9, "$19.90"),
+        ("{{name}} € a month", 19.9, "19.90 € a month"),
+        ("${{name}}/mo", 19.9, "$19.90/mo"),
+        ("${{ name * 0.8 }}", 24.99, "$19.99"),
+        ("${{ name / 2 }}", 2.01, "$1.01"),
+        ("${{ name * 0.8 }}", 25.0, "$20"),
+        ("{{ name * 0.8 }}円", 1999.0, "1599円"),
+        ("${{ sale }}", 24.99, "$19.99"),
+        ("${{name}}", 3.459, "$3.459"),
+        ("${{ [name, 1]|max }}", 3.459, "$3.459"),
+        ("${{ (name * 0.8)|round(3) }}", 24.99, "$19.992"),
+        ("${{ name / 1000 }}", 0.4, "$0.0004"),
+        ("${{name}}M", 1.5, "$1.5M"),
+        ("${{name}} million", 1.5, "$1.5 million"),
+        ("{{ name * 0.8 }} kg", 24.99, "19.992 kg"),
+    ] {
+        let request = with(
+            text(json!({"text": words})),
+            json!({"let": {"sale": "name * 0.8"}}),
+        );
+        let json = expanded(&filled(request, json!(value))).json.into_value();
+        assert_eq!(json["elements"][0]["text"], expected, "{words}");
+    }
+}
+
+/// An element for each item of a list with two required texts.
+fn table(words: &str, rows: Value) -> Value {
+    let fields = json!({"dish": {"type": "text"}, "note": {"type": "text"}});
+    let mut request = text(json!({"text": words, "repeat": {"over": "rows", "as": "row"}}));
+    request["variables"] = json!({"rows": {"type": "list", "fields": fields}});
+    request["values"]["rows"] = rows;
+    request
+}
+
+#[test]
+fn a_cell_of_a_list_may_be_blank_unless_a_sentence_needs_it() {
+    let items = json!([{"dish": "Soup", "note": "hot"}, {"dish": "Salad", "note": ""}]);
+    for rows in [
+        json!({"csv": "dish,note\nSoup,hot\nSalad,"}),
+        json!({"rows": items}),
+        items.clone(),
+    ] {
+        assert_eq!(failures(&table("{{row.note}}", rows.clone())), "", "{rows}");
+        assert_eq!(
+            failures(&table("It is {{row.note}}", rows)),
+            "text_empty values.rows[1].note"
+        );
+    }
+}
+
+#[test]
+fn a_list_that_leaves_nothing_to_show_fails() {
+    let beside = |element: Value| {
+        let mut request = table("{{row.dish}}", json!([]));
+        request["elements"].as_array_mut().unwrap().push(element);
+        failures(&request)
+    };
+    let empty = "list_empty elements[0].repeat";
+    assert_eq!(failures(&table("{{row.dish}}", json!([]))), empty);
+    assert_eq!(
+        beside(json!({"type": "audio", "source_url": "https://example.com/a.mp3"})),
+        empty
+    );
+    assert_eq!(
+        beside(json!({"type": "text", "text": "Closed", "duration": 1})),
+        ""
+    );
+}
+
+#[test]
+fn only_the_tags_of_html_fail_in_a_value() {
+    let drawn = "html_drawn elements[0].text";
+    for (comment, expected) in [
+        ("Enough </rant>", ""),
+        ("Sure </s>", ""),
+        ("Enough</p>", drawn),
+        ("A</STRONG>", drawn),
+    ] {
+        let request = filled(text(json!({"text": "{{name}}"})), json!(comment));
+        assert_eq!(failures(&request), expected, "{comment}");
+    }
+}
+
+#[test]
+fn a_line_break_stays_within_its_field_of_a_contact() {
+    for (qr, expected) in [
+        (
+            "BEGIN:VCARD\nNOTE:{{name}}\nEND:VCARD",
+            "BEGIN:VCARD\nNOTE:a\\nb\nEND:VCARD",
+        ),
+        (
+            "BEGIN:VCARD\nNOTE:{{name|qr_escape('vcard')}}",
+            "BEGIN:VCARD\nNOTE:a\\nb",
+        ),
+        (
+            "BEGIN:VCARD\nFN:A{{ '\\nTEL:1' if name }}",
+            "BEGIN:VCARD\nFN:A\nTEL:1",
+        ),
+        ("BEGIN:VCARD\n{{name}}", "BEGIN:VCARD\na\r\nb"),
+        ("Note: {{name}}", "Note: a\r\nb"),
+    ] {
+        let request = json!({"elements": [{"type": "shape", "qr": qr, "duration": 1}]});
+        let json = expanded(&filled(request, json!("a\r\nb")))
+            .json
+            .into_value();
+        assert_eq!(json["elements"][0]["qr"], expected);
+    }
+}
+
+#[test]
+fn ordinals_and_areas_are_not_ordered_as_text() {
+    for (notes, expected) in [
+        (["10th", "2nd"], None),
+        (["950 sq ft", "1,200 sq ft"], None),
+        (["3rd", "2nd"], Some("2nd")),
+        (["12 Angry Men", "101 Dalmatians"], Some("101 Dalmatians")),
+    ] {
+        let rows = notes.map(|note| json!({"dish": "A", "note": note}));
+        let request = table("{{row.note}}", json!({"rows": rows, "order_by": "note"}));
+        let template = Template::new(request, Dialect::Native).unwrap();
+        match (
+            template.expand(&[], Missing::Reject, 500, 1 << 20),
+            expected,
+        ) {
+            (Ok(sorted), Some(first)) => {
+                assert_eq!(sorted.json.value()["elements"][0]["text"], first);
+            }
+            (Err(found), None) => assert!(found[0].message.contains("quantities"), "{found:?}"),
+            (other, _) => panic!("{notes:?}: {other:?}"),
+        }
+    }
 }

@@ -1,16 +1,23 @@
 //! Rules for what the author of a request has written, which do not hold for values and the results of expressions.
 
-use framelane_composition::{Json, Warning, WarningCode, item, member};
+use std::sync::LazyLock;
+
+use framelane_composition::{Json, Warning, WarningCode, fractions, item, member};
+use regex::Regex;
 use serde_json::{Map, Value};
 
 use super::links::walk_mut;
-use super::variables::{Kind, Variables, is_name};
-use super::{Expanded, MAX_VIOLATIONS, expression};
+use super::variables::{Kind, Variables, is_name, is_word_character};
+use super::{Expanded, MAX_VIOLATIONS, expression, prices, units};
 
 /// A counter keeps up to this many written decimals.
 const MAX_DECIMALS: usize = 2;
 /// Parts of the names of monospaced families, in which braces and tags are code.
 const MONOSPACED: [&str; 6] = ["mono", "code", "courier", "consol", "menlo", "monaco"];
+
+/// The start of a Jinja statement.
+static STATEMENT: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"(?-u)\{%[-+]? *(?:if |elif |else|for |set |end)").ok());
 
 pub(super) fn is_monospaced(family: &str) -> bool {
     let family = family.to_lowercase();
@@ -108,9 +115,20 @@ impl<'a> Literals<'a> {
             let Some(text) = text.as_str().filter(|text| text.contains('{')) else {
                 continue;
             };
-            if self.variables.is_some() && text.contains("{% end") {
-                let message = "a Jinja statement is drawn as it is; write {{ a if condition else b }}, or use repeat";
-                self.warn(path, field, WarningCode::PlaceholderIgnored, message);
+            let is_code = is_set_in_family && is_monospaced(family);
+            let code_for = |is_escaped: bool| {
+                if is_visible && !is_escaped && !is_code {
+                    WarningCode::PlaceholderUnfilled
+                } else {
+                    WarningCode::PlaceholderIgnored
+                }
+            };
+            if self.variables.is_some()
+                && let Some(statement) = STATEMENT.as_ref().and_then(|pattern| pattern.find(text))
+            {
+                let message = "Jinja statements are not run; write {{ a if condition else b }}, or use repeat";
+                let is_escaped = text[..statement.start()].ends_with('\\');
+                self.warn(path, field, code_for(is_escaped), message);
                 continue;
             }
             let mut found = text.match_indices('{').filter_map(|(start, _)| {
@@ -129,44 +147,34 @@ impl<'a> Literals<'a> {
             let Some(is_escaped) = found.next().map(|first| first && found.all(|next| next)) else {
                 continue;
             };
-            let is_code = is_set_in_family && is_monospaced(family);
-            let code = if is_visible && !is_escaped && !is_code {
-                WarningCode::PlaceholderUnfilled
-            } else {
-                WarningCode::PlaceholderIgnored
-            };
             let message = if self.variables.is_some() {
                 "a variable's name in single braces is no placeholder; write {{name}}"
             } else {
                 "a placeholder is not filled, because the composition has no variables; declare it there"
             };
-            self.warn(path, field, code, message);
+            self.warn(path, field, code_for(is_escaped), message);
         }
     }
 
     fn units(&mut self, fields: &Value, kind: Option<&str>, path: &str) {
-        let keyframes = &fields["keyframes"];
-        let own = |field: &str| {
-            fields[field]
-                .as_f64()
-                .filter(|_| keyframes[field].is_null())
-        };
-        let peak = keyframes["opacity"].as_array().and_then(|keys| {
-            let mut keys = keys.iter();
-            keys.try_fold(0.0, |peak, key| Some(key["value"].as_f64()?.max(peak)))
-        });
-        let volume = own("volume").filter(|_| fields["muted"] != true);
-        for (field, name, value) in [
-            ("opacity", "opacity", own("opacity")),
-            ("keyframes.opacity", "opacity", peak),
-            ("volume", "volume", volume),
-        ] {
-            if let Some(value) = value.filter(|value| *value > 0.0 && *value <= 1.0) {
-                let percent = value * 100.0;
-                let message = format!(
-                    "{name} is in percent, so {value} is {value}%; did you mean {percent:.0}?"
+        // A hairline, or an empty bar. An item without a type may become either.
+        let may_be_thin = matches!(kind, None | Some("shape" | "box"));
+        for fraction in fractions(fields) {
+            let is_overridden =
+                !fraction.is_track && !fields["keyframes"][fraction.field].is_null();
+            let is_wrong = match fraction.field {
+                "opacity" | "scale" | "zoom" | "x" | "y" | "x_anchor" | "y_anchor" => true,
+                "width" | "height" | "x_scale" | "y_scale" => !may_be_thin,
+                "volume" => fields["muted"] != true,
+                _ => false,
+            };
+            if is_wrong && !is_overridden && self.warnings.len() < MAX_VIOLATIONS {
+                let warning = Warning::of(
+                    fraction.path(path),
+                    WarningCode::UnitMistaken,
+                    fraction.message(),
                 );
-                self.warn(path, field, WarningCode::UnitMistaken, message);
+                self.warnings.push(warning);
             }
         }
         let stroke = fields["stroke_width"].as_f64();
@@ -183,10 +191,15 @@ impl<'a> Literals<'a> {
     }
 }
 
-/// Whether text in double braces is a name, or an expression with a word in it.
+/// Whether text in double braces has a letter, and is a name, a column's header or an expression, also one of n8n.
 fn is_placeholder(text: &str) -> bool {
-    text.split('.').all(is_name)
-        || text.contains(char::is_alphabetic) && expression::parse(text).is_ok()
+    let is_header = || {
+        text.chars()
+            .all(|one| is_word_character(one) || " _-.".contains(one))
+    };
+    is_name(text)
+        || text.contains(char::is_alphabetic)
+            && (text.starts_with('$') || is_header() || expression::parse(text).is_ok())
 }
 
 /// Whether `name` is a variable, or has the form `alias.field` for a field of a list.
@@ -208,7 +221,7 @@ pub(super) fn set_decimals(body: &mut Value, decimals: impl Fn(usize) -> usize) 
         if let Some(counter) = counter
             && let Some(written) = written_decimals(counter)
         {
-            counter["decimals"] = decimals(written.min(MAX_DECIMALS)).into();
+            counter["decimals"] = decimals(written).into();
         }
     };
     let mut visit = |element: &mut Map<String, Value>| {
@@ -225,16 +238,12 @@ pub(super) fn set_decimals(body: &mut Value, decimals: impl Fn(usize) -> usize) 
     }
 }
 
-fn written_decimals(counter: &Value) -> Option<usize> {
+/// The decimals of a counter whose values are numbers, and that states none.
+pub(super) fn written_decimals(counter: &Value) -> Option<usize> {
     let is_plain = counter["decimals"].is_null()
         && (counter["format"].is_null() || counter["format"] == "number")
         && (counter["stepped"].is_null() || counter["stepped"] == false);
-    let keys = counter["keyframes"]["value"].as_array().into_iter();
-    let values = [&counter["from_value"], &counter["to_value"]].into_iter();
-    let mut values = values
-        .chain(keys.flatten().map(|key| &key["value"]))
-        .filter(|value| !value.is_null());
-    let most = values.try_fold(0, |most, value| {
+    let most = counter_values(counter).try_fold(0, |most, value| {
         let digits = value.as_f64()?.to_string();
         Some(
             digits
@@ -243,7 +252,20 @@ fn written_decimals(counter: &Value) -> Option<usize> {
                 .max(most),
         )
     })?;
-    (is_plain && most > 0).then_some(most)
+    let [prefix, suffix] =
+        ["prefix", "suffix"].map(|field| counter[field].as_str().unwrap_or_default());
+    let sign = units::beside((prefix, false), (suffix, false))
+        .filter(|_| !prices::starts_with_magnitude(suffix));
+    let least = sign.map_or(0, prices::minor_digits);
+    (is_plain && most > 0).then(|| most.min(MAX_DECIMALS).max(least))
+}
+
+pub(super) fn counter_values(counter: &Value) -> impl Iterator<Item = &Value> {
+    let keys = counter["keyframes"]["value"].as_array().into_iter();
+    let values = [&counter["from_value"], &counter["to_value"]].into_iter();
+    values
+        .chain(keys.flatten().map(|key| &key["value"]))
+        .filter(|value| !value.is_null())
 }
 
 impl Expanded {

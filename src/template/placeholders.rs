@@ -124,6 +124,14 @@ pub(super) fn unbraced(text: &str) -> &str {
     sole_placeholder(text).unwrap_or(text.trim())
 }
 
+/// Whether a placeholder after these `literals` of a QR code is in a value of a contact or an event, which a line break
+/// would end.
+pub(super) fn is_in_vcard_value(literals: &str) -> bool {
+    let start = format!("{:.7}", literals.trim_start());
+    let line = literals.rsplit_once('\n');
+    start.eq_ignore_ascii_case("BEGIN:V") && line.is_some_and(|(_, line)| line.contains(':'))
+}
+
 /// What a field is for, as far as substitution depends on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {

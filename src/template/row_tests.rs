@@ -217,6 +217,8 @@ fn a_required_list_without_items_is_reported() {
     }
     let mut optional = bars("{{bar.value}}");
     optional["variables"]["bars"]["default"] = json!([]);
+    let title = json!({"type": "text", "text": "Bars", "duration": 1});
+    optional["elements"].as_array_mut().unwrap().push(title);
     run(&optional, r#"{"bars": []}"#)
         .unwrap()
         .assert_warning("");

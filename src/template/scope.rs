@@ -31,12 +31,15 @@ pub(super) struct Provenance {
     pub(super) is_sampled: bool,
     /// The level of the innermost repeat that it varies with, from 1; 0 for none.
     pub(super) level: usize,
+    /// Whether it is a product or a quotient that `round` has not been applied to.
+    pub(super) is_scaled: bool,
 }
 
 impl Provenance {
     /// Adds an input. The result is blamed on its first input that is a stand-in, or else on its only one.
     pub(super) fn include(&mut self, input: Self, is_only: bool) {
         self.level = self.level.max(input.level);
+        self.is_scaled |= input.is_scaled;
         if !self.is_sampled && (input.is_sampled || is_only) {
             self.is_sampled = input.is_sampled;
             self.source = input.source;

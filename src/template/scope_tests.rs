@@ -486,7 +486,7 @@ fn lints_see_through_names_and_nested_repeats() {
         (
             "{cell.v}",
             json!([]),
-            "placeholder_unfilled elements[0].elements[0].text",
+            "list_empty elements[0].elements[0].repeat, placeholder_unfilled elements[0].elements[0].text",
         ),
         (
             "a",
@@ -513,7 +513,7 @@ fn lints_see_through_names_and_nested_repeats() {
             .warnings()
             .iter()
             .map(|one| format!("{} {}", one.code, one.path));
-        assert_eq!(Vec::from_iter(found), [expected]);
+        assert_eq!(Vec::from_iter(found).join(", "), expected);
     }
 }
 

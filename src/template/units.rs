@@ -1,7 +1,6 @@
 //! The percent sign or currency that is written beside a number.
 
-use icu_properties::CodePointMapData;
-use icu_properties::props::GeneralCategory;
+pub(super) use framelane_composition::characters::is_currency_sign as is_symbol;
 
 /// ISO 4217 codes, each followed by its currency symbols. Other letters, as in `3 MIO`, may change the amount.
 const CURRENCIES: &str = "USD$＄ EUR€ GBP£￡ JPY円¥￥ CNY元¥￥ INRRs.₹₨ AED AFN؋ ALL AMD֏ ANG AOA ARS$ AUD$ AWG AZN₼ BAM BBD$ BDT৳ BGNлв. \
@@ -16,10 +15,6 @@ const ABBREVIATIONS: &str = "zł kr. kr Kč Ft lei Fr. Rp RM лв. лв TL ру�
 const ENGLISH_CODES: &str = "ALL BOB CUP GEL MAD MOP PEN SOS TOP TRY";
 const CODE_BYTES: usize = 3;
 const MAX_SIGN_BYTES: usize = 8;
-
-pub(super) fn is_symbol(character: char) -> bool {
-    CodePointMapData::<GeneralCategory>::new().get(character) == GeneralCategory::CurrencySymbol
-}
 
 /// `None`: it is no currency's code.
 fn symbols(code: &str) -> Option<&'static str> {

@@ -21,6 +21,7 @@ mod tests;
 
 pub use captioning::transcripts::{Missing, speech_tracks};
 pub use captioning::{subtitle_file, subtitles};
+pub use checking::slips::Inspected;
 pub use checking::stills::StillsBeyond;
 pub(crate) use correcting::may_depend_on;
 pub use correcting::unprobed::{layout_warnings, with_layout_warnings};

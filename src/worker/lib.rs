@@ -29,6 +29,7 @@ mod golden;
 mod gpu_check;
 pub mod host;
 mod ingest;
+mod inspection;
 mod late;
 mod listening;
 mod loudness;

@@ -12,21 +12,21 @@ use super::memory::Budget;
 use super::order::{FetchedSource, Made, PrepareOrder};
 use super::smart_copy::{self, Search};
 use super::tools::{Font, Tools, text_warnings};
-use super::{faces, failure, late, listening, speech};
+use super::{faces, failure, inspection, late, listening, speech};
 use crate::composition::time::MediaTime;
 use crate::composition::{
-    Composition, LateRequest, Limits, SourceKind, SourceUse, TextStyle, Warning, WarningCode,
+    Composition, LateRequest, Limits, SourceKind, TextStyle, Warning, WarningCode,
 };
 use crate::media::{MediaInfo, VideoInfo};
 use crate::output::Holds;
 use crate::plan::{self, Boundaries, CutSettings, Findings, Placeholder, Plan, PlannedFont, Reuse};
-use crate::render::image::is_opaque_image;
+
 use crate::render::lut;
-use crate::render::occlusion::is_opaque_source;
+
 use crate::render::text::TextEngine;
 use crate::timeline::{
-    LayoutCache, MixPlan, Resolver, Source, TextBlock, TextMeasure, Timeline, speech_tracks,
-    subtitles, unheard,
+    Inspected, LayoutCache, MixPlan, Resolver, Source, TextBlock, TextMeasure, Timeline,
+    speech_tracks, subtitles, unheard,
 };
 use framelane_timeline::speech::{Speech, Timing};
 
@@ -180,28 +180,6 @@ pub(super) fn probe_all(
     })
 }
 
-/// Whether each source is known to have no transparency. A still is decoded for that only if its fit depends on it.
-fn opaque_sources(
-    composition: &Composition,
-    sources: &[Source],
-    files: &[PathBuf],
-    max_pixels: u64,
-) -> Vec<bool> {
-    let elements = composition.elements.iter();
-    let masked: Vec<_> = elements
-        .filter(|element| element.may_cover_mask())
-        .filter_map(|element| Some(element.kind.source()?.0))
-        .collect();
-    let is_opaque = |((used, source), file): ((SourceUse, &Source), &PathBuf)| {
-        is_opaque_source(&source.info, file)
-            || source.info.is_still()
-                && masked.contains(&used.url.as_str())
-                && is_opaque_image(file, max_pixels)
-    };
-    let uses = composition.source_urls().into_iter();
-    uses.zip(sources).zip(files).map(is_opaque).collect()
-}
-
 /// Resolves a probed composition. `limits`: of its length, and of frames times pixels.
 pub(super) fn resolve(
     tools: &Tools,
@@ -235,7 +213,7 @@ pub(super) fn resolve(
         render_pixels: limits.1,
         ..Limits::default()
     };
-    let opaque = opaque_sources(&composition, &infos, &files, limits.pixels);
+    let mut inspected = inspection::of_images(&composition, &infos, &files, limits.pixels);
     let resolver = Resolver {
         composition,
         sources: infos,
@@ -243,9 +221,14 @@ pub(super) fn resolve(
         measure: &measure,
         limits: &limits,
     };
-    let checked = resolver
-        .resolve_checked(|index, _| opaque[index])
-        .map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))?;
+    let check = |inspected: &[Inspected]| {
+        let checked = resolver.resolve_checked(|index| inspected[index]);
+        checked.map_err(|error| failure::permanent(&error.code, error.message, Some(&error.path)))
+    };
+    let mut checked = check(&inspected)?;
+    if inspection::find_silence(tools, &checked, &files, &mut inspected, run) {
+        checked = check(&inspected)?;
+    }
     let timeline = checked.timeline;
     warnings.extend(checked.warnings);
     warnings.extend(text_warnings(&text, &measure.cache, &timeline, run)?);

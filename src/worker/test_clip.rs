@@ -50,6 +50,7 @@ impl TestClip {
             coding: Coding {
                 codec: Some(codec),
                 alpha: false,
+                profile: None,
             },
             rate: FrameRate::new(30, 1).context("invalid frame rate")?,
         })

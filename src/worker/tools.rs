@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use cluster::model::{Digest, Failure};
 use framelane_composition::capability::Capability;
+use framelane_composition::characters::is_essential;
 use framelane_timeline::faces::Analysis;
 use sha2::{Digest as _, Sha256};
 
@@ -397,14 +398,18 @@ pub(super) fn text_warnings(
                      font's COLR version"
                         .to_owned(),
                 ),
-                TextNotice::MissingGlyph(character) if character.is_alphanumeric() => (
-                    written,
-                    WarningCode::GlyphUnavailable,
-                    format!(
-                        "no font has a glyph for `{character}`, so it is drawn as a box; add a \
+                TextNotice::MissingGlyph(character)
+                    if is_essential(character, &style.caption().text) =>
+                {
+                    (
+                        written,
+                        WarningCode::GlyphUnavailable,
+                        format!(
+                            "no font has a glyph for `{character}`; add a \
                          font that covers it with `framelane fonts add`, and name it in `font_family`"
-                    ),
-                ),
+                        ),
+                    )
+                }
                 TextNotice::MissingGlyph(character) => (
                     written,
                     WarningCode::MissingGlyph,

@@ -135,7 +135,7 @@ fn dropping(element: &Value) -> Value {
     element["repeat"] = json!({"over": "items", "as": "item"});
     element["if"] = "item.shown".into();
     let items = json!({"type": "list", "fields": {"shown": {"type": "boolean", "default": false}}});
-    json!({"duration": 1, "variables": {"items": items}, "values": {"items": vec![json!({}); 1000]}, "elements": [element]})
+    json!({"duration": 1, "allow": ["list_empty"], "variables": {"items": items}, "values": {"items": vec![json!({}); 1000]}, "elements": [element]})
 }
 
 #[tokio::test]

@@ -58,9 +58,9 @@ async fn wrong_units_are_reported_with_the_intended_value() {
     let effects = json!({"effects": [{"type": "sepia", "intensity": 0.5}]});
     assert_warns(&[
         (
-            text(&json!({"x_scale": 1.5})),
-            "suspicious_unit elements[0].x_scale",
-            "150?",
+            text(&json!({"background": true, "background_opacity": 0.5})),
+            "suspicious_unit elements[0].background_opacity",
+            "50?",
         ),
         (
             text(&json!({"leading": 48})),
@@ -68,7 +68,10 @@ async fn wrong_units_are_reported_with_the_intended_value() {
             "1.2",
         ),
         (
-            video(&json!({"width": 0.5})),
+            one(
+                json!({"type": "shape", "shape": "rectangle", "duration": 3}),
+                &json!({"width": 0.5}),
+            ),
             "suspicious_unit elements[0].width",
             "50%",
         ),
@@ -84,10 +87,9 @@ async fn wrong_units_are_reported_with_the_intended_value() {
 #[tokio::test]
 async fn fields_without_their_companion_are_reported() {
     for (field, value, companion) in [
-        ("stroke_width", json!(0.1), "without stroke_color"),
         ("shadow_color", json!("#ff0000"), "without shadow_blur"),
         ("shadow_x", json!(4), "without shadow_color"),
-        ("border_color", json!("#ff0000"), "without border_width"),
+        ("border_width", json!(4), "without border_color"),
     ] {
         let start = format!("field_without_effect elements[0].{field}");
         assert_warns(&[(text(&json!({field: value})), &start, companion)]).await;

@@ -7,6 +7,7 @@ mod autoscaling;
 mod av_sync;
 mod backups;
 mod batch_cli;
+mod borders;
 mod brands;
 mod bucket;
 mod caches;

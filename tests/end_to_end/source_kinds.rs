@@ -40,7 +40,7 @@ async fn sources_are_judged_by_content_and_problems_name_their_field() -> Result
     let server = node().start().await?;
     let api = server.api()?;
 
-    let composition = json!({"frame_rate": 5, "width": 320, "height": 180, "elements": [
+    let composition = json!({"frame_rate": 5, "width": 320, "height": 180, "allow": ["cues_missing"], "elements": [
         {"type": "video", "source_url": origin.url("download.php?id=7"), "lut_url": origin.url("a.cube")},
         {"type": "video", "source_url": origin.url("Recording-10.15.32"), "time": 1},
         {"type": "text", "captions_url": origin.url("empty.srt"), "duration": 1},
@@ -53,7 +53,7 @@ async fn sources_are_judged_by_content_and_problems_name_their_field() -> Result
         warnings,
         [
             ["elements[0].lut_url", "format_assumed"],
-            ["elements[2].captions_url", "captions_empty"],
+            ["elements[2].captions_url", "cues_missing"],
             ["elements[3].captions_url", "source_damaged"]
         ]
     );

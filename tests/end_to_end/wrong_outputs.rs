@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::support::server::{node, shared_turn};
 
 /// Makes a source from ffmpeg's `arguments`.
-async fn make(bench: &Bench, name: &str, arguments: &str) -> Result<()> {
+pub(super) async fn make(bench: &Bench, name: &str, arguments: &str) -> Result<()> {
     let file = bench.file(name).display().to_string();
     let arguments = format!("-v error -y {arguments}");
     run("ffmpeg", arguments.split(' ').chain([&*file])).await?;
@@ -47,14 +47,14 @@ async fn make_sources(bench: &Bench) -> Result<()> {
     Ok(())
 }
 
-fn composition(elements: Value) -> Value {
+pub(super) fn composition(elements: Value) -> Value {
     let mut composition = json!({"width": 320, "height": 180, "frame_rate": 10});
     composition["elements"] = elements;
     composition
 }
 
 /// The code that a request is rejected with, or that its render fails with.
-async fn failure(api: &Api, request: &Value) -> Result<Value> {
+pub(super) async fn failure(api: &Api, request: &Value) -> Result<Value> {
     let response = api.post(request).await?;
     if response.status == 422 {
         return Ok(response.body["error"]["details"][0]["code"].clone());
@@ -64,7 +64,7 @@ async fn failure(api: &Api, request: &Value) -> Result<Value> {
 }
 
 /// The mean luma of each frame.
-async fn lumas(file: &Path) -> Result<Vec<u8>> {
+pub(super) async fn lumas(file: &Path) -> Result<Vec<u8>> {
     let file = file.display().to_string();
     let output = "-vf scale=1:1:flags=area -pix_fmt gray -f rawvideo -".split(' ');
     run(

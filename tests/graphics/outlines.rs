@@ -355,7 +355,9 @@ fn a_fading_box_shows_its_overflow_exactly_if_it_would_cut_its_text() {
             measure: &engine,
             limits: &limits,
         };
-        let checked = resolver.resolve_checked(|_, _| true).unwrap();
+        let checked = resolver
+            .resolve_checked(|_| framelane::timeline::Inspected::opaque(true))
+            .unwrap();
         assert_eq!(checked.layout_warnings, [], "{body}");
         checked.timeline.evaluate(FrameIndex(15)).scene
     };

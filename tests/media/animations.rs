@@ -92,7 +92,7 @@ fn an_animation_that_lacks_its_end_keeps_its_last_picture() {
         for missing in [25, 40] {
             std::fs::write(&file, &bytes[..bytes.len() - missing]).unwrap();
             let info = probe_image(&file, 1000, &TextEngine::new()).unwrap();
-            assert_eq!(info.notices[0].code, "source_damaged", "{name}");
+            assert_eq!(info.notices[0].code, "image_incomplete", "{name}");
             let last = info.video.unwrap().frames.len() - 1;
             let mut pictures = Animation::open(&file, 1000, 0).unwrap();
             for number in 0..=last + 3 {

@@ -116,6 +116,7 @@ fn settings_of(codec: VideoCodec) -> EncodeSettings {
         coding: Coding {
             codec: Some(codec),
             alpha: false,
+            profile: None,
         },
         width: WIDTH as u32,
         height: HEIGHT as u32,

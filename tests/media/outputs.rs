@@ -160,6 +160,7 @@ fn every_codec_and_container_keeps_every_frame_at_its_time() {
         let coding = Coding {
             codec: Some(codec),
             alpha,
+            profile: None,
         };
         let case = format!("{container:?} {codec:?} {alpha}");
         let file = made(dir.path(), container, coding, rate);
@@ -253,6 +254,7 @@ fn transparency_is_straight_and_kept() {
         let coding = Coding {
             codec: Some(codec),
             alpha: true,
+            profile: None,
         };
         let file = made(dir.path(), container, coding, rate);
         let wanted = rgba(0, true);
@@ -282,6 +284,7 @@ fn a_gif_has_one_list_of_colours_and_the_right_length() {
     let coding = Coding {
         codec: None,
         alpha: false,
+        profile: None,
     };
     let rate = FrameRate::new(24, 1).unwrap();
     let file = made(dir.path(), Container::Gif, coding, rate);
@@ -310,6 +313,7 @@ fn a_picture_alone_is_the_one_that_was_drawn() {
     let coding = Coding {
         codec: None,
         alpha: false,
+        profile: None,
     };
     for (container, is_translucent) in [
         (Container::Png, true),
@@ -369,6 +373,7 @@ fn sound_alone_is_as_long_as_it_is_meant_to_be() {
     let coding = Coding {
         codec: None,
         alpha: false,
+        profile: None,
     };
     for container in [Container::Mp3, Container::M4a, Container::Wav] {
         for samples in [1, 47_999, 100_000] {

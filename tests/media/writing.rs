@@ -18,6 +18,7 @@ use crate::support::clips::{HEIGHT, WIDTH, decoded_numbers, ffmpeg, numbered, ou
 const H264: Coding = Coding {
     codec: Some(VideoCodec::H264),
     alpha: false,
+    profile: None,
 };
 
 pub(crate) fn settings(rate: FrameRate) -> EncodeSettings {

@@ -2,11 +2,13 @@
 
 use serde_json::Value;
 
-use crate::output::{Container, VideoCodec};
-use crate::{Composition, Element, ElementKind, Fit, Letterbox, Text};
+use crate::output::VideoCodec;
+use crate::{Composition, Element, ElementKind, Fit, Length, Letterbox, Rgba, Text};
 
 /// The width in em of an outline that has only a colour.
 const STROKE_WIDTH: f64 = 0.05;
+/// That of a border, which is `medium` in CSS.
+const BORDER_WIDTH: Length = Length::Px(3.0);
 /// The width in em of the outline of transcribed captions.
 pub(super) const CAPTION_STROKE_WIDTH: f64 = 0.08;
 
@@ -15,8 +17,9 @@ pub(super) fn imply(composition: &mut Composition, request: &Value) {
         return;
     }
     composition.alpha |= request["alpha"].is_null()
-        && composition.output_format == Container::Webm
+        && composition.output_format.facts().keeps_alpha
         && composition.background().a < u8::MAX
+        && composition.encoding.profile.is_none()
         && composition
             .encoding
             .video_codec
@@ -25,6 +28,13 @@ pub(super) fn imply(composition: &mut Composition, request: &Value) {
 }
 
 fn of_element(element: &mut Element) {
+    if !element.common().stated.has("border_width")
+        && let Some(visual) = element
+            .visual_mut()
+            .filter(|visual| visual.border_color.is_some())
+    {
+        visual.border_width = BORDER_WIDTH;
+    }
     let is_letterboxed =
         element.letterbox() == Letterbox::Blur && element.common().stated.lacks(&["fit", "focus"]);
     match &mut element.kind {
@@ -45,6 +55,9 @@ fn of_text(Text { common, style, .. }: &mut Text) {
         return;
     }
     style.background |= has_background_color && !common.stated.has("background");
+    if !has_stroke_color && style.stroke_width > 0.0 {
+        style.stroke_color = Some(Rgba::BLACK);
+    }
     if has_stroke_color && !common.stated.has("stroke_width") {
         style.stroke_width = match style.transcript_source {
             Some(_) => CAPTION_STROKE_WIDTH,

@@ -23,11 +23,21 @@ pub(super) fn assign(elements: &mut [Element]) {
     }
 }
 
+/// The part of a URL that stays when its file is uploaded or signed again.
+fn lasting(url: &str) -> &str {
+    let unsigned = url.split('?').next().unwrap_or_default();
+    if unsigned.contains(crate::ASSET_PATH) {
+        ""
+    } else {
+        unsigned
+    }
+}
+
 /// The kind of its content, and its URL or text. A `media` element has the noise of the video or image that it becomes.
 fn content(element: &Element) -> (&str, &str) {
     match &element.kind {
-        ElementKind::Video(video) => ("source", &video.source_url),
-        ElementKind::Image(image) => ("source", &image.source_url),
+        ElementKind::Video(video) => ("source", lasting(&video.source_url)),
+        ElementKind::Image(image) => ("source", lasting(&image.source_url)),
         ElementKind::Text(text) => ("text", text.style.text.as_deref().unwrap_or_default()),
         ElementKind::Audio(_) => ("audio", ""),
         ElementKind::Shape(_) => ("shape", ""),
@@ -75,5 +85,20 @@ mod tests {
         let dots = identities(&[dot.clone(), dot.clone()]);
         assert_ne!(dots[0], dots[1]);
         assert_eq!(identities(&[text, dot.clone(), dot])[1..], dots);
+    }
+
+    #[test]
+    fn a_file_has_the_same_noise_under_each_of_its_urls() {
+        let of =
+            |url: &str| identities(&[json!({"type": "image", "source_url": url, "duration": 1})]);
+        assert_eq!(
+            of("http://localhost:41/v1/sources/upl_1"),
+            of("http://localhost:52/v1/sources/upl_2")
+        );
+        assert_eq!(
+            of("https://example.com/a?sig=1"),
+            of("https://example.com/a?sig=2")
+        );
+        assert_ne!(of("https://example.com/a"), of("https://example.com/b"));
     }
 }

@@ -12,6 +12,7 @@ mod companions;
 mod defaults;
 mod element_rules;
 mod flex;
+pub(crate) mod fractions;
 mod graphics;
 mod hosted;
 mod identity;

@@ -181,6 +181,7 @@ fn output(composition: &CompositionGiven, report: &mut Report<'_>) {
         h265_size(composition, report);
     }
     still(composition, encoding, report);
+    profile(composition, encoding, report);
     if encoding.crf.is_some() && encoding.video_bitrate.is_some() {
         report.violation(
             "encoding.video_bitrate",
@@ -188,6 +189,27 @@ fn output(composition: &CompositionGiven, report: &mut Report<'_>) {
             "video_bitrate cannot be combined with crf; remove one",
         );
     }
+}
+
+fn profile(composition: &CompositionGiven, encoding: &EncodingGiven, report: &mut Report<'_>) {
+    let (Some(profile), Some(container)) = (encoding.profile, composition.output_format) else {
+        return;
+    };
+    let codec = encoding
+        .video_codec
+        .or(container.facts().codecs.first().copied());
+    let message = if codec != Some(VideoCodec::H264) || composition.alpha == Some(true) {
+        "profile requires the codec h264"
+    } else if profile != crate::output::Profile::High && encoding.smart_copy == Some(true) {
+        "smart_copy keeps the profile of its source; remove one of the two"
+    } else {
+        return;
+    };
+    report.violation(
+        "encoding.profile",
+        ViolationCode::UnsupportedCombination,
+        message,
+    );
 }
 
 /// x265 needs a frame of at least one CTU, so a side under 32 pixels forces 16×16 CTUs.

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::fractions::fractions;
 use crate::fields::report::{Report, element_at, item, member};
 use crate::output::{Container, Holds};
 use crate::{
@@ -9,23 +10,6 @@ use crate::{
     OverflowWrap, Shape, Size, StackDirection, Text, TextFit, TextStyle, TextWrap, Visual,
     WarningCode, WordStyle,
 };
-
-/// Percent fields, with the largest bare number that is more likely a factor.
-const PERCENTAGES: [(&str, f64); 11] = [
-    ("amount", 0.99),
-    ("opacity", 1.0),
-    ("offset_distance", 1.0),
-    ("background_opacity", 1.0),
-    ("volume", 1.0),
-    ("denoise", 1.0),
-    ("lut_intensity", 1.0),
-    ("intensity", 1.0),
-    ("scale", 4.0),
-    ("x_scale", 4.0),
-    ("y_scale", 4.0),
-];
-/// Pixel fields in which a number below 1 is more likely a fraction.
-const LENGTHS: [&str; 6] = ["x", "y", "width", "height", "x_anchor", "y_anchor"];
 
 /// Warns about a valid composition. `json` is the request, in which `2` and `"2%"` differ.
 pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report<'_>) {
@@ -72,45 +56,6 @@ pub(super) fn check(composition: &Composition, json: &Value, report: &mut Report
                 WarningCode::FieldWithoutEffect,
                 message,
             );
-        }
-    }
-}
-
-/// The largest value of each keyframe track that has only bare numbers.
-fn peaks(keyframes: &Value) -> Value {
-    let peak = |track: &Value| {
-        let mut keys = track.as_array()?.iter();
-        keys.try_fold(0.0, |peak, key| Some(key["value"].as_f64()?.max(peak)))
-    };
-    let tracks = keyframes.as_object().into_iter().flatten();
-    tracks.map(|(name, track)| (name, peak(track))).collect()
-}
-
-fn fractions(fields: &Value, path: &str, report: &mut Report<'_>) {
-    // An object has few numbers, so comparing their names is cheaper than hashing every name in the tables.
-    let mut numbers = Vec::new();
-    for (name, value) in fields.as_object().into_iter().flatten() {
-        if let Some(number) = value.as_f64().filter(|number| *number > 0.0) {
-            numbers.push((name.as_str(), number));
-        }
-    }
-    let positive = |field: &str| Some(numbers.iter().find(|(name, _)| *name == field)?.1);
-    for (field, max) in PERCENTAGES {
-        if let Some(value) = positive(field).filter(|value| *value <= max) {
-            let percent = value * 100.0;
-            let message = format!(
-                "{field} is in percent, so {value} is {value}%; did you mean {percent:.0}?"
-            );
-            report.warning(&member(path, field), WarningCode::SuspiciousUnit, message);
-        }
-    }
-    for field in LENGTHS {
-        if let Some(value) = positive(field).filter(|value| *value < 1.0) {
-            let percent = value * 100.0;
-            let message = format!(
-                "{field} is in pixels, so {value} is {value} px; did you mean \"{percent:.0}%\"?"
-            );
-            report.warning(&member(path, field), WarningCode::SuspiciousUnit, message);
         }
     }
 }
@@ -425,8 +370,11 @@ fn of_text(style: &TextStyle) -> [Dependency; 8] {
 }
 
 fn fractions_with_keyframes(fields: &Value, path: &str, report: &mut Report<'_>) {
-    fractions(fields, path, report);
-    if let Some(keyframes) = fields.get("keyframes") {
-        fractions(&peaks(keyframes), &member(path, "keyframes"), report);
+    for fraction in fractions(fields) {
+        report.warning(
+            &fraction.path(path),
+            WarningCode::SuspiciousUnit,
+            fraction.message(),
+        );
     }
 }

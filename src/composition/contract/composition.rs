@@ -19,7 +19,7 @@ use crate::fields::object::object;
 use crate::fields::references::{CLIP_ID, MEDIA_URL};
 use crate::fields::spelled::{COLOR, FILE_NAME, FRAME_RATE, LOCALE, NAME, OBJECT_KEY, WebhookUrl};
 use crate::lookup::Lookup;
-use crate::output::{Coding, Container, Holds, SAMPLE_RATE, VideoCodec};
+use crate::output::{Coding, Container, Holds, Profile, SAMPLE_RATE, VideoCodec};
 use crate::time::{FrameRate, MediaTime};
 use crate::{Allowed, Curve, Rgba};
 
@@ -55,7 +55,7 @@ object! {
         /// URL of an image drawn behind all elements, scaled and cropped to cover the canvas.
         background_image_url: String, optional = MEDIA_URL;
         /// Writes an alpha channel. Requires `webm` (codec `vp9`) or `mov` (codec `prores`). A transparent
-        /// `background_color` implies it for `webm`.
+        /// `background_color` implies it.
         alpha: bool, or "false" = Bool;
         /// Video, image, text, shape, waveform, audio, media, box and scene elements. At equal `z_index`, the earlier
         /// element is drawn on top.
@@ -115,6 +115,8 @@ object! {
     Encoding / EncodingGiven = "encoding" {
         /// Video codec. Defaults to `h264` for `mp4` and `mov`, `vp9` for `webm`, and `prores` for `mov` with `alpha`.
         video_codec: VideoCodec, optional = Choice::<VideoCodec>::NEW;
+        /// H.264 profile; defaults to `high`. `main` and `baseline` have no B-frames, as some messengers require, and exclude `smart_copy`.
+        profile: Profile, optional = Choice::<Profile>::NEW;
         /// Quality preset: `draft`, `standard` and `high` are CRF 28, 20 and 16, or JPEG quality 70, 85 and 95.
         quality: Quality, or "\"standard\"" = Choice::<Quality>::NEW;
         /// Constant rate factor (CRF) on x264's scale, 1 (best quality) to 51. H.264 encodes 51 as 50; H.265, VP9 and
@@ -128,8 +130,8 @@ object! {
         keyframe_interval: u32, optional = Integer { min: 1, max: 10_000 };
         /// x264 and x265 speed preset, mapped to the speed settings of other encoders. Slower presets compress better.
         speed: Speed, or "\"veryfast\"" = Choice::<Speed>::NEW;
-        /// Time of the frame to export, in seconds; `png` and `jpg` only. Defaults to the first frame or, if that shows
-        /// no element, to the first in which the entrances have ended.
+        /// Time of the frame to export, in seconds; `png` and `jpg` only. Defaults to the first frame in which the
+        /// entrances have ended.
         at: MediaTime, optional = Seconds::MOMENT;
         /// Integrated loudness of the mix in LUFS (EBU R 128), −36 to −9. The true peak is limited to −1 dBTP.
         loudness: f64, optional = Number { min: -36.0, max: -9.0, above: false };
@@ -292,6 +294,10 @@ impl Composition {
         Coding {
             codec: self.encoding.video_codec.or_else(|| usual.next()),
             alpha: self.alpha,
+            profile: self
+                .encoding
+                .profile
+                .filter(|profile| *profile != Profile::High),
         }
     }
 

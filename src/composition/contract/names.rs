@@ -5,7 +5,7 @@ use shaders::programs::frame::MaskShape;
 
 use crate::fields::names::{Named, names};
 use crate::fields::object::Part;
-use crate::output::{Container, VideoCodec};
+use crate::output::{Container, Profile, VideoCodec};
 
 names! {
     /// What fills the part of a box that `contain` leaves.
@@ -265,6 +265,20 @@ impl Named for MaskMode {
     }
 }
 
+impl Named for Profile {
+    fn all() -> impl Iterator<Item = Self> + Clone {
+        [Self::High, Self::Main, Self::Baseline].into_iter()
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::High => "high",
+            Self::Main => "main",
+            Self::Baseline => "baseline",
+        }
+    }
+}
+
 impl Named for VideoCodec {
     fn all() -> impl Iterator<Item = Self> + Clone {
         Self::ALL.into_iter()
@@ -318,6 +332,7 @@ whole![
     MaskMode,
     MaskShape,
     Container,
+    Profile,
     VideoCodec,
     &'static Blend,
     &'static Effect,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::Elements;
-use crate::fields::object::{BUCKETS, bucket};
+use crate::fields::object::{BUCKETS, bucket, is_absent};
 
 /// The fields of all element types, sorted.
 static NAMES: LazyLock<Vec<&'static str>> = LazyLock::new(|| {
@@ -37,7 +37,7 @@ impl Stated {
         let mut stated = Self::default();
         for (name, value) in fields {
             if let Some(bit) = bit(name) {
-                stated.0[bit / 64] |= u64::from(!value.is_null()) << (bit % 64);
+                stated.0[bit / 64] |= u64::from(!is_absent(name, value)) << (bit % 64);
             }
         }
         stated

@@ -13,7 +13,7 @@ object! {
     /// The font and colour of the texts in a container.
     InheritedStyle / InheritedStyleGiven = "inherited_style" {
         /// Font family that its texts inherit.
-        font_family: String, optional = NAME;
+        font_family: String, optional = crate::fields::adapters::Synonym { kind: NAME, spelling: "", meaning: None };
         /// URL of a font that its texts inherit. Overrides `font_family`.
         font_url: String, optional = MEDIA_URL;
         /// Font size that its texts inherit, in pixels or viewport units.

@@ -102,7 +102,7 @@ object! {
         from_value: f64, or "0" = VALUE;
         /// Final value, within ±10¹⁵. Required without `keyframes`.
         to_value: f64, implied = Replaceable(VALUE, || Some(0.0));
-        /// Decimal places, 0 to 10. Halves are rounded away from zero. If it is absent, literal values keep up to two
+        /// Decimal places, 0 to 10. Halves are rounded away from zero. If it is absent, values that are not computed keep up to two
         /// decimals, except in a clock or a `stepped` counter.
         decimals: u8, or "0" = Integer { min: 0, max: 10 };
         /// Text before the number, up to 255 characters. A minus sign precedes a currency symbol: `-$50`.
@@ -159,7 +159,7 @@ object! {
         /// Font size in pixels per em, greater than 0 and at most 8192.
         font_size: f64, optional = super::typography::FONT_SIZE;
         /// Font family name. Overrides the element's `font_family` and `font_url`.
-        font_family: String, optional = NAME;
+        font_family: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
         /// Font weight, 100 to 900. Overrides the element's `font_weight` and a bold `font_style`.
         font_weight: u16, optional = Integer { min: 100, max: 900 };
         /// Strikes the word through.

@@ -71,8 +71,8 @@ object! {
         /// defaults to the only clip with cuts, if `remove_silence` alone makes them; `""` follows none.
         follow: String, optional = Synonym { kind: CLIP_ID, spelling: "", meaning: None };
         /// Font family, a face such as `Montserrat-Bold`, or a CSS list such as `Lato, sans-serif`. If none of them is installed,
-        /// the render fails with `font_not_installed`.
-        font_family: String, or "\"Inter\"" = NAME;
+        /// the render fails with `font_not_installed`. A blank one is absent.
+        font_family: String, or "\"Inter\"" = Synonym { kind: NAME, spelling: "", meaning: None };
         /// URL of a TrueType, OpenType, WOFF or WOFF2 font of up to 64 MiB. Overrides `font_family`.
         font_url: String, optional = MEDIA_URL;
         /// Font size in pixels per em, greater than 0 and at most 8192; or in viewport units, such as `"5vmin"`.
@@ -98,7 +98,8 @@ object! {
         text_wrap: TextWrap, or "\"wrap\"" = Choice::<TextWrap>::NEW;
         /// Outline colour, in CSS notation. Without `word_animation`, it implies a `stroke_width` of 0.05.
         stroke_color: Rgba, optional = COLOR;
-        /// Visible outline width in em (not pixels), 0 to 10: 0.05 is 5% of `font_size`.
+        /// Visible outline width in em (not pixels), 0 to 10: 0.05 is 5% of `font_size`. Without
+        /// `word_animation`, it implies a black `stroke_color`.
         stroke_width: f64, or "0" = Number { min: 0.0, max: 10.0, above: false };
         /// Colour of the text background (default black), in CSS notation. It implies `background`, except with
         /// `word_animation`, whose highlight it otherwise colours.
@@ -120,8 +121,8 @@ object! {
         /// Word-by-word (karaoke) caption animation.
         word_animation: WordAnimation, optional = Nested::<WordAnimation>::NEW;
         /// Name of a per-character text animation, such as `typewriter`; `GET /v1/capabilities` lists them. An unknown
-        /// name is rejected.
-        animation_preset: String, optional = NAME;
+        /// name is rejected, and a blank one is absent.
+        animation_preset: String, optional = Synonym { kind: NAME, spelling: "", meaning: None };
         /// Styles of up to 5,000 words of `text`, in text order. On captions from a file or from speech, each entry styles
         /// every match.
         words: Vec<StyledWord>, or "[]" = Array { of: Nested::<StyledWord>::NEW, min: 0, max: 5000 };

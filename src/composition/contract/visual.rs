@@ -69,7 +69,7 @@ object! {
         /// Corner radius, in pixels or percent of the box's shorter side. It rounds a contained video or image itself, unless
         /// that has a border or `letterbox`.
         border_radius: Length, or "0" = DISTANCE;
-        /// Border colour, in CSS notation. Set together with `border_width`.
+        /// Border colour, in CSS notation. It implies a `border_width` of 3.
         border_color: Rgba, optional = COLOR;
         /// Border width, in pixels or percent of the box's shorter side. The border is drawn inside the box. With
         /// `remove_background`, and neither `mask_shape` nor `border_radius`, it is an outline around the people.

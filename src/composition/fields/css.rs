@@ -8,6 +8,7 @@ use super::misfit::{Misfit, keep};
 use super::notation::decimal;
 use super::object::{Described, Kind};
 use super::report::Report;
+use crate::ViolationCode;
 
 /// A field in pixels that also takes `vw`, `vh`, `vmin` and `vmax`.
 pub(crate) struct Viewport<K>(pub(crate) K);
@@ -35,6 +36,18 @@ impl<K: Kind> Kind for Viewport<K> {
         let pixels = value
             .as_str()
             .and_then(|text| viewport_pixels(text, report.canvas));
+        let joined = value
+            .as_str()
+            .filter(|text| text.contains(' '))
+            .map(|text| text.replace(' ', ""));
+        if let Some(meant) = joined.filter(|text| {
+            text.len() <= super::spelled::MAX_NAME && viewport_pixels(text, report.canvas).is_some()
+        }) {
+            let message =
+                format!("a unit follows its number without a space; did you mean {meant:?}?");
+            report.suggesting(path, ViolationCode::Type, message, Some(&meant));
+            return None;
+        }
         self.0.read(
             pixels.map(Value::from).as_ref().unwrap_or(value),
             path,

@@ -275,11 +275,13 @@ impl<'a, 'l> Reader<'a, '_, 'l> {
             .map_or((field.presence, field.is_rendered), |change| {
                 (change.presence, change.is_rendered)
             });
-        // null equals absent.
+
         let value = if self.sieve & sieve_bit(field.name) == 0 {
             None
         } else {
-            self.map.get(field.name).filter(|value| !value.is_null())
+            self.map
+                .get(field.name)
+                .filter(|value| !is_absent(field.name, value))
         };
         let Some(value) = value else {
             return match presence {
@@ -458,4 +460,14 @@ pub fn example<T: Object>(fields: &Value) -> T {
     let given = read::<T>(fields, "", &mut report).expect("an object");
     assert_eq!(report.violations, [], "{fields}");
     T::build(given).expect("every required field")
+}
+
+/// Whether a field counts as absent: it is null, or is a name that an empty cell has left blank.
+pub(crate) fn is_absent(field: &str, value: &Value) -> bool {
+    match value {
+        Value::String(name) => {
+            matches!(field, "font_family" | "animation_preset") && name.trim().is_empty()
+        }
+        _ => value.is_null(),
+    }
 }

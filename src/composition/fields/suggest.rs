@@ -96,6 +96,15 @@ pub(super) fn reordered<'a>(
 }
 
 fn sorted_words(name: &str) -> Vec<String> {
+    const CURVES: [(&str, &str); 7] = [
+        ("quadratic", "quad"),
+        ("quartic", "quart"),
+        ("quintic", "quint"),
+        ("sinusoid", "sine"),
+        ("sinusoidal", "sine"),
+        ("exponential", "expo"),
+        ("circular", "circ"),
+    ];
     let mut spaced = String::new();
     for character in name.chars().take(LONGEST) {
         if character.is_uppercase() && spaced.ends_with(char::is_lowercase) {
@@ -105,6 +114,11 @@ fn sorted_words(name: &str) -> Vec<String> {
     }
     let mut words = Vec::from_iter(spaced.split([' ', '_', '-', '.']).map(str::to_lowercase));
     words.retain(|word| word != "ease");
+    for word in &mut words {
+        if let Some((_, short)) = CURVES.iter().find(|(long, _)| long == word) {
+            *word = (*short).to_owned();
+        }
+    }
     words.sort();
     words
 }
@@ -277,6 +291,30 @@ mod tests {
             let violations =
                 validate(&Json::parse(body.as_bytes()).unwrap(), &Limits::default()).unwrap_err();
             assert!(violations[0].message.contains(expected), "{violations:?}");
+        }
+    }
+
+    #[test]
+    fn the_spellings_of_other_tools_get_ours() {
+        for (fields, meant) in [
+            (serde_json::json!({"font_size": "9 vmin"}), "9vmin"),
+            (
+                serde_json::json!({"motion": [{"type": "fade", "easing": "quadratic-out"}]}),
+                "quad_out",
+            ),
+            (serde_json::json!({"background_x_padding": 9}), "x_padding"),
+        ] {
+            let mut text = fields.clone();
+            for (name, value) in [
+                ("type", "text".into()),
+                ("text", "A".into()),
+                ("duration", 1.into()),
+            ] {
+                text[name] = value;
+            }
+            let request = crate::Json::new(serde_json::json!({"elements": [text]}));
+            let found = crate::validate(&request, &crate::Limits::default()).unwrap_err();
+            assert_eq!(found[0].suggestion.as_deref(), Some(meant), "{fields}");
         }
     }
 }

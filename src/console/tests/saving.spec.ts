@@ -118,7 +118,8 @@ test("a table with a row per item fills a list, or is grouped into a batch", asy
   const fields = { price: { type: "number", aliases: ["close"] }, photo: { type: "url", default: null } };
   const image = { ...IMAGE, repeat: { over: "days", as: "day" }, if: "day.photo", source_url: "{{day.photo}}" };
   await page.goto("/play");
-  await replace(page, { ...title(), duration: 0.2, variables: { days: { type: "list", fields } }, elements: [image] });
+  const variables = { days: { type: "list", fields } };
+  await replace(page, { ...title(), duration: 0.2, allow: ["list_empty"], variables, elements: [image] });
   await pick(page, "Import CSV into Days", file("days.csv", "price\n1\nmuch"));
   await expect(form(page).getByRole("alert")).toContainText('Row 3, column “price”: "much" is not a number');
   await pick(page, "Import CSV into Days", [file("days.csv", "Close;Photo\n81,2;A.svg\n7;"), square("a.svg", "blue")]);

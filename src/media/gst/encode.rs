@@ -47,6 +47,7 @@ pub(super) fn begin(
         Coding {
             codec: Some(VideoCodec::Vp9),
             alpha: true,
+            ..
         } => Box::new(PairWriter::create(settings, holds, out, stall)?),
         Coding { .. } => Box::new(SegmentWriter::with_holds(
             settings, selected, holds, out, stall,
@@ -301,7 +302,7 @@ impl SegmentWriter {
     /// A picture in the form that the encoder takes.
     fn buffer(&self, frame: &Frame) -> Result<gst::Buffer, MediaError> {
         let refused = |what: &str| MediaError::Engine(format!("the encoder input frame {what}"));
-        let Coding { codec, alpha } = self.settings.coding;
+        let Coding { codec, alpha, .. } = self.settings.coding;
         // Where the output's last column or row is odd, planes may come with another beside it.
         let side = |length: u32| {
             if self.settings.coding.takes_planes() {

@@ -2,7 +2,8 @@
 
 use std::fmt::Display;
 use std::fs::File;
-use std::io::BufReader;
+use std::io::{self, BufRead, BufReader, Cursor, Seek};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use png::{BlendOp, ColorType, Decoder, DisposeOp, FrameControl, Reader, Transformations};
@@ -12,13 +13,33 @@ use crate::RenderError;
 
 /// An APNG file that is read forward.
 pub(super) struct Apng {
-    reader: Reader<BufReader<File>>,
+    reader: Reader<Box<dyn Input>>,
     /// The first frame's header, if the default image is part of the animation.
     pending: Option<FrameControl>,
 }
 
 fn invalid(error: impl Display) -> RenderError {
     RenderError::Picture(format!("failed to decode PNG: {error}"))
+}
+
+/// What a decoder reads.
+pub(super) trait Input: BufRead + Seek + Send {}
+
+impl<T: BufRead + Seek + Send> Input for T {}
+
+/// Opens an image file. A PNG gets its `IEND` chunk, which holds no pixels, if it lacks that.
+pub(super) fn with_end(path: &Path) -> io::Result<Box<dyn Input>> {
+    const END: [u8; 12] = *b"\0\0\0\0IEND\xae\x42\x60\x82";
+    let file = File::open(path)?;
+    let mut tail = [0; END.len()];
+    let offset = file.metadata()?.len().saturating_sub(END.len() as u64);
+    let has_end = file.read_exact_at(&mut tail, offset).is_ok() && tail == END;
+    if has_end || !super::is_png(path) {
+        return Ok(Box::new(BufReader::new(file)));
+    }
+    let mut bytes = std::fs::read(path)?;
+    bytes.extend(END);
+    Ok(Box::new(Cursor::new(bytes)))
 }
 
 /// The frame durations; `None` for a still PNG.
@@ -51,7 +72,7 @@ pub(super) fn course(file: &Path, max_pixels: u64) -> Result<Option<Course>, Ren
 
 impl Apng {
     pub(super) fn open(file: &Path, max_pixels: u64) -> Result<Self, RenderError> {
-        let mut decoder = Decoder::new(BufReader::new(File::open(file).map_err(invalid)?));
+        let mut decoder = Decoder::new(with_end(file).map_err(invalid)?);
         decoder.set_transformations(Transformations::ALPHA | Transformations::STRIP_16);
         decoder.set_ignore_text_chunk(true);
         super::within(

@@ -65,6 +65,17 @@ impl Decoded {
         !self.pixels.has_alpha
     }
 
+    /// Whether all pixels are equal.
+    pub(super) fn is_flat(&self) -> bool {
+        let Packed {
+            data,
+            bytes_per_pixel,
+            ..
+        } = &self.pixels;
+        data.get(*bytes_per_pixel..)
+            .is_some_and(|rest| data.starts_with(rest))
+    }
+
     pub(crate) fn bytes(&self) -> usize {
         self.pixels.data.len()
     }

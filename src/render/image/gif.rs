@@ -1,7 +1,7 @@
 //! The frames of GIF files.
 
 use std::fs::File;
-use std::io::BufReader;
+use std::io::{BufReader, Chain, Read as _};
 use std::num::NonZeroU64;
 use std::path::Path;
 
@@ -10,9 +10,12 @@ use gif::{ColorOutput, DecodeOptions, Decoder, DecodingError, DisposalMethod, Me
 use super::super::RenderError;
 use super::animation::{After, Course, MOST_FRAMES, Patch};
 
+/// A file, and then the trailer that some writers omit.
+type Input = BufReader<Chain<File, &'static [u8]>>;
+
 /// A GIF file that is read forward.
 pub(super) struct Gif {
-    decoder: Decoder<BufReader<File>>,
+    decoder: Decoder<Input>,
     /// Most pixels of a frame, which may be larger than the canvas.
     max_pixels: u64,
 }
@@ -30,15 +33,22 @@ fn decoder(
     file: &Path,
     max_pixels: u64,
     mut options: DecodeOptions,
-) -> Result<Decoder<BufReader<File>>, RenderError> {
+) -> Result<Decoder<Input>, RenderError> {
     let file = File::open(file)
         .map_err(|error| RenderError::Picture(format!("file access failed: {error}")))?;
     options.set_color_output(ColorOutput::RGBA);
     options.allow_unknown_blocks(true);
     let most = NonZeroU64::new(max_pixels.saturating_mul(4)).unwrap_or(NonZeroU64::MIN);
     options.set_memory_limit(MemoryLimit::Bytes(most));
-    let decoder = options.read_info(BufReader::new(file));
+    let decoder = options.read_info(BufReader::new(file.chain(&b";"[..])));
     decoder.map_err(|error| refusal(&error, max_pixels))
+}
+
+fn is_truncation(error: &DecodingError) -> bool {
+    match error {
+        DecodingError::Io(error) => error.kind() == std::io::ErrorKind::UnexpectedEof,
+        other => matches!(other, DecodingError::UnexpectedEof),
+    }
 }
 
 /// What the headers of all frames say.
@@ -52,7 +62,8 @@ pub(super) fn course(file: &Path, max_pixels: u64) -> Result<Course, RenderError
             Ok(Some(frame)) => lengths.push(u32::from(frame.delay) * 10),
             Ok(None) => break false,
             Err(error) if lengths.is_empty() => return Err(refusal(&error, max_pixels)),
-            Err(_) => break true,
+            // Other errors are those of what follows the frames, or of one frame, which the render reports.
+            Err(error) => break is_truncation(&error),
         }
         if lengths.len() > MOST_FRAMES {
             break false;

@@ -45,7 +45,7 @@ fn colours_are_premultiplied() {
 fn an_unused_alpha_channel_is_opaque() {
     for (alpha, expected) in [(255, true), (254, false)] {
         let (_folder, path) = saved("a.png", &png(3, 2, [200, 100, 0, alpha]));
-        assert_eq!(is_opaque_image(&path, 6), expected);
+        assert_eq!(inspect_image(&path, 6).unwrap().is_opaque, expected);
     }
 }
 

@@ -85,7 +85,8 @@ impl WebP {
         // `RIFF`, the length of what follows, and `WEBP`.
         let mut header = [0; 12];
         self.file.read_exact(&mut header)?;
-        self.is_cut = own + u64::from(number(&header[4..8])) > end;
+        // Some writers count the header, or omit the last padding.
+        self.is_cut = u64::from(number(&header[4..8])) > end + 1;
         let mut at = 12;
         while at + own <= end && self.entries.len() <= MOST_FRAMES {
             self.file.seek(SeekFrom::Start(at))?;

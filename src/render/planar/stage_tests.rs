@@ -271,6 +271,7 @@ fn nested(scene: &Scene, layer: &Layer) -> Picture {
     let frame = nested.placeholder(Coding {
         codec: None,
         alpha: true,
+        profile: None,
     });
     Picture {
         nested: Some(Arc::new(nested)),

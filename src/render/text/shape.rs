@@ -189,7 +189,8 @@ impl<'a> Paragraph<'a> {
             {
                 others.push(character);
             } else {
-                lacks_letter |= character.is_alphanumeric();
+                lacks_letter |= character.is_alphanumeric()
+                    && !framelane_composition::characters::is_ornament(character);
                 self.missing.push(character);
                 self.left_out.insert(cluster.start + offset);
             }

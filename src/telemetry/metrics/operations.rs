@@ -52,7 +52,7 @@ const LOOPS: [&str; 16] = [
 ];
 
 /// The codes of outputs that would be wrong, for which a request is rejected or a render fails.
-pub const WRONG_OUTPUT_CODES: [&str; 26] = [
+pub const WRONG_OUTPUT_CODES: [&str; 29] = [
     "speech_cut_off",
     "words_unspoken",
     "speech_truncated",
@@ -72,6 +72,9 @@ pub const WRONG_OUTPUT_CODES: [&str; 26] = [
     "element_covered",
     "clips_overlap",
     "qr_unreadable",
+    "cues_missing",
+    "list_empty",
+    "svg_labels_missing",
     "source_incomplete",
     "image_incomplete",
     "audio_undecodable",

@@ -245,6 +245,7 @@ impl<'a> Expansion<'a> {
             source: alias.provenance.source.filter(|_| is_sampled),
             is_sampled,
             level,
+            is_scaled: alias.provenance.is_scaled,
         };
         Some(Repeat {
             definition,

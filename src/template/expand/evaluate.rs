@@ -139,6 +139,7 @@ impl Expansion<'_> {
         for input in inputs.iter().filter_map(|input| self.provenance_of(input)) {
             result.include(input, inputs.len() == 1);
         }
+        result.is_scaled = expression.scales.unwrap_or(result.is_scaled);
         result
     }
 
@@ -148,7 +149,7 @@ impl Expansion<'_> {
             Input::Variable(name) => Provenance {
                 source: Some(ValuePath::Variable(name.clone())),
                 is_sampled: self.sampled.contains(&name.as_str()),
-                level: 0,
+                ..Provenance::default()
             },
             Input::Parameter(name) => scope.parameter(name)?.argument.provenance.clone(),
             Input::Field { owner, name } => {

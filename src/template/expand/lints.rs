@@ -7,7 +7,7 @@ use regex::Regex;
 use serde_json::Value;
 
 use super::Expansion;
-use crate::expression::Expression;
+use crate::expression::{Expression, Type};
 use crate::origins::ValuePath;
 use crate::placeholders::check_whitespace_control;
 use crate::variables::Kind;
@@ -16,6 +16,10 @@ use crate::{add_warning, format, literals};
 /// A closing tag or an entity, as feeds and reviews have them.
 static HTML: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r"(?i-u)</[a-z][a-z0-9]*>|&(?:#x?[0-9a-f]+|[a-z][a-z0-9]+);").ok());
+/// The elements of HTML that feeds have. Not `s`, because `</s>` marks sarcasm as `</rant>` marks a rant.
+const ELEMENTS: &str = "a abbr address article aside b big blockquote body button caption center cite code dd del details div dl dt em \
+    figcaption figure font footer h1 h2 h3 h4 h5 h6 head header html i iframe ins label li main mark nav ol p pre q script section small \
+    span strike strong style sub summary sup table tbody td tfoot th thead time title tr u ul video br";
 /// Another tag, which a text may also mention.
 static OPENING_TAG: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?i-u)<(?:a|b|br|div|em|h[1-6]|i|img|li|p|span|strong|ul)(?: ?/?>| [a-z-]+=)").ok()
@@ -24,9 +28,11 @@ static OPENING_TAG: LazyLock<Option<Regex>> = LazyLock::new(|| {
 fn has_html(text: &str) -> bool {
     let mut found = HTML.iter().flat_map(|html| html.find_iter(text));
     // `Tom&Jerry;` is no entity.
-    found.any(|part| {
-        part.as_str().starts_with('<')
-            || html_escape::decode_html_entities(part.as_str()) != part.as_str()
+    found.any(|part| match part.as_str().strip_prefix("</") {
+        Some(tag) => ELEMENTS
+            .split(' ')
+            .any(|name| name.eq_ignore_ascii_case(tag.trim_end_matches('>'))),
+        None => html_escape::decode_html_entities(part.as_str()) != part.as_str(),
     })
 }
 
@@ -70,13 +76,20 @@ impl Expansion<'_> {
     }
 
     /// Reports a required text that leaves the `placeholder` in the field at `path` blank. `source` is that of an expression.
-    pub(super) fn lint_empty(&mut self, placeholder: &str, source: Option<ValuePath>, path: &str) {
+    pub(super) fn lint_empty(
+        &mut self,
+        placeholder: &str,
+        source: Option<ValuePath>,
+        path: &str,
+        is_whole: bool,
+    ) {
         let is_output = [".speech.text", ".counter.prefix", ".counter.suffix"];
         let is_expected = placeholder.split_whitespace().any(|word| word == "if");
         if (is_drawn_text(path) || is_output.iter().any(|field| path.ends_with(field)))
             && !is_expected
             && let Some(value) = source.or_else(|| self.named_value(placeholder))
             && self.is_blank_required(&value)
+            && !(is_whole && is_drawn_text(path) && self.is_cell(&value))
         {
             let value = self.value_path(Some(value));
             let message = "the required text is empty, but is drawn or spoken; give it a value, or declare \"default\": \"\"";
@@ -85,6 +98,22 @@ impl Expansion<'_> {
                 value.as_deref().unwrap_or(path),
                 message,
             );
+        }
+    }
+
+    /// Whether a value is one of several fields of a list's item, as a cell of a table is.
+    fn is_cell(&self, value: &ValuePath) -> bool {
+        match value {
+            ValuePath::Variable(_) => false,
+            ValuePath::Parameter(name) => {
+                let parameter = self.scope().parameter(name);
+                let source = parameter.and_then(|one| one.argument.provenance.source.as_ref());
+                matches!(source, Some(ValuePath::Field { .. }))
+            }
+            ValuePath::Field { level, .. } => self.scope().aliases().any(|alias| {
+                alias.bound.provenance.level == *level
+                    && matches!(&alias.bound.ty, Type::Item(fields) if fields.0.len() > 1)
+            }),
         }
     }
 

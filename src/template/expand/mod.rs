@@ -11,6 +11,7 @@ mod lints;
 mod locale;
 mod parameters;
 mod substitute;
+mod vacancies;
 
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -22,9 +23,11 @@ use framelane_composition::{Violation, ViolationCode, Warning, item, member};
 use icu_locale_core::Locale;
 use serde_json::{Map, Value, json};
 pub(super) use substitute::Filled;
+pub(super) use vacancies::nothing_left;
 
 use self::copies::{DIRECTIVES, Role, Verdict};
 use self::layers::{Layered, Namespace};
+use self::vacancies::{are_alternatives, start_at};
 use super::budget::{Budget, ENTRY_BYTES, object_bytes};
 use super::components::{Library, prefixed_id};
 use super::definitions::Definition;
@@ -34,11 +37,11 @@ use super::format::DEFAULT_LOCALE;
 use super::links::{self, Links, Notes, ORIGIN, STUB};
 use super::masks::MaskIds;
 use super::origins::{CopyId, Origins};
-use super::placeholders::Place;
+use super::placeholders::{Place, sole_placeholder};
 use super::record::Record;
 use super::scope::{Binding, Provenance};
-use super::variables::{MAX_ITEMS, is_name, is_word_character};
-use super::{MAX_VIOLATIONS, piles};
+use super::variables::{MAX_ITEMS, is_name};
+use super::{MAX_VIOLATIONS, literals, piles};
 
 /// Elements that conditions may drop: 500 for each item of a list of 1,000. They take work, but count towards no size.
 const MAX_DROPPED: usize = 500_000;
@@ -106,6 +109,9 @@ pub(super) struct Expansion<'a> {
     calendar: Arc<Calendar>,
     /// Whether the locale comes from a placeholder.
     locale_varies: bool,
+    is_hosted: bool,
+    /// The path of the first repeated element of which no copy is kept.
+    pub(super) empty_repeat: Option<String>,
     warnings: Vec<Warning>,
     /// Built for the first expression.
     context: Option<Context>,
@@ -157,6 +163,8 @@ impl<'a> Expansion<'a> {
             locale: DEFAULT_LOCALE,
             calendar: Arc::default(),
             locale_varies: false,
+            is_hosted: false,
+            empty_repeat: None,
             warnings: Vec::new(),
             context: None,
             expressions,
@@ -188,6 +196,7 @@ impl<'a> Expansion<'a> {
     }
 
     pub(super) fn composition(&mut self, template: &'a Value) -> Value {
+        self.is_hosted = template["dialect"] == "hosted";
         if let Some(locale) = template.get("locale") {
             self.read_locale(locale);
         }
@@ -325,8 +334,31 @@ impl<'a> Expansion<'a> {
                 });
                 Some(words.into())
             }
+            ("counter", Value::Object(_)) if !self.is_hosted => {
+                let mut counter = self.fill(value, Place::Other, &at)?;
+                if literals::counter_values(value).all(|one| self.is_given(one))
+                    && let Some(decimals) = literals::written_decimals(&counter)
+                    && self
+                        .budget
+                        .spend(object_bytes(2 * counter.as_object().map_or(0, Map::len)))
+                {
+                    counter["decimals"] = decimals.into();
+                }
+                Some(counter)
+            }
             _ => self.fill(value, Place::Other.child(key), &at),
         }
+    }
+
+    /// Whether a field is a literal, a variable or a list's field, and no result of an expression.
+    fn is_given(&self, field: &Value) -> bool {
+        field
+            .as_str()
+            .and_then(sole_placeholder)
+            .is_none_or(|name| {
+                let is_field = name.contains('.') && name.split('.').all(is_name);
+                is_field || self.named_value(name).is_some()
+            })
     }
 
     /// A list of elements. The scene after a dropped one starts where that would have.
@@ -449,6 +481,7 @@ impl<'a> Expansion<'a> {
         self.links.enclose(inner_ids, level);
         let is_scene = self.is_scene(element);
         let mut follows = false;
+        let kept = self.size.0;
         self.each_copy(element, path, Role::Element, &mut |this, verdict| {
             this.repeated_time.varies = false;
             let start = list.len();
@@ -473,6 +506,9 @@ impl<'a> Expansion<'a> {
             !copy.is_empty()
         });
         self.repeated_time = outer_time;
+        if self.size.0 == kept {
+            self.empty_repeat.get_or_insert_with(|| path.to_owned());
+        }
     }
 
     /// Appends one copy of an element, or its stubs.
@@ -543,44 +579,5 @@ impl<'a> Expansion<'a> {
             self.push(stub, path, list);
         }
         self.dropped_time = time;
-    }
-}
-
-/// Whether two scenes of a template fill one place: they start together, or depend on one variable.
-fn are_alternatives(library: Library<'_>, one: &Value, other: &Value) -> bool {
-    let subject = |scene: &Value| {
-        ["if", "unless"]
-            .iter()
-            .find_map(|field| match &scene[field] {
-                Value::Object(expected) => expected.keys().next().cloned(),
-                condition => condition.as_str().map(first_name).map(str::to_owned),
-            })
-    };
-    let [time, other_time] = [one, other].map(|scene| &library.owner(scene, "time")["time"]);
-    time == other_time || subject(one).is_some() && subject(one) == subject(other)
-}
-
-/// The first variable or `alias.field` in a condition.
-fn first_name(condition: &str) -> &str {
-    let unquoted = condition.split(['\'', '"']).step_by(2);
-    unquoted
-        .flat_map(|code| code.split(|c| !is_word_character(c) && c != '_' && c != '.'))
-        .find(|word| *word != "not" && word.split('.').all(is_name))
-        .unwrap_or(condition)
-}
-
-/// Gives a `time` to a scene of the list at `path`. Its motions keep counting from its start.
-fn start_at(scene: &mut Value, time: Value, path: &str) {
-    let start = time.as_f64().filter(|_| path == "elements");
-    scene["time"] = time;
-    for motion in scene
-        .get_mut("motion")
-        .and_then(Value::as_array_mut)
-        .into_iter()
-        .flatten()
-    {
-        if let Some((start, own)) = start.zip(motion["time"].as_f64()) {
-            motion["time"] = json!(start + own);
-        }
     }
 }

@@ -13,7 +13,8 @@ use crate::budget::ENTRY_BYTES;
 use crate::expression::{Input, Item, Type, printed};
 use crate::notation::Written;
 use crate::origins::ValuePath;
-use crate::placeholders::{Part, Place, parts, parts_with_signs};
+use crate::placeholders::{Part, Place, is_in_vcard_value, parts, parts_with_signs};
+use crate::prices::{self, Price};
 use crate::record::Datum;
 use crate::scope::{Binder, Binding, Scope};
 use crate::slips;
@@ -263,11 +264,14 @@ impl<'a> Expansion<'a> {
         let mut text = String::new();
         let is_qr = place == Place::Text && path.ends_with(".qr") && self.reads.is_none();
         let mut literals = String::new();
-        let signs = LazyCell::new(|| {
-            Vec::from_iter(parts_with_signs(template).map(|(_, sign)| sign.is_some()))
-        });
+        let signs = LazyCell::new(|| Vec::from_iter(parts_with_signs(template)));
         let is_text = place == Place::Text && !is_qr;
-        let has_sign = |index: usize| is_text && signs[index];
+        let sign_at = |index: usize| is_text.then(|| signs[index].1).flatten();
+        let has_magnitude = |index: usize| match &signs[index + 1..] {
+            [(Part::Literal(after), _), _, ..] if after.trim_matches(' ').is_empty() => true,
+            [(Part::Literal(after), _), ..] => prices::starts_with_magnitude(after),
+            rest => !rest.is_empty(),
+        };
         let mut parts = parts(template).enumerate().peekable();
         while let Some((index, part)) = parts.next() {
             let length = text.len();
@@ -293,12 +297,18 @@ impl<'a> Expansion<'a> {
                         self.drawn.insert(slips::unindexed(&drawn));
                     }
                     let level;
+                    let is_scaled;
+                    let mut is_result = false;
                     let declared = self.declared(name, bindings.as_deref());
                     let (kind, value) = if let Some(declared) = declared {
                         let Declared {
                             variable, value, ..
                         } = declared;
                         level = declared.level;
+                        let parameter = declared.is_parameter.then(|| self.scope().parameter(name));
+                        is_scaled = parameter
+                            .flatten()
+                            .is_some_and(|one| one.argument.provenance.is_scaled);
                         self.note_declared(name, is_whole);
                         let default = variable.default.as_ref().filter(|_| {
                             matches!(variable.kind, Kind::Url) && value.is_empty_text()
@@ -312,26 +322,51 @@ impl<'a> Expansion<'a> {
                             reads.include(computed.provenance.clone(), is_whole);
                         }
                         source = computed.provenance.source;
-                        if let Datum::Number(number, _) = &computed.value
+                        is_scaled = computed.provenance.is_scaled;
+                        if matches!(computed.value, Datum::Number(..))
                             && !(is_whole && place.takes_type())
                         {
-                            let may_be_price = name.contains('.') && has_sign(index);
+                            is_result = true;
+                            let may_be_price = name.contains('.') && sign_at(index).is_some();
                             let field = may_be_price.then(|| self.field_value(name, path));
-                            computed.value = match field.flatten() {
-                                Some(price @ Datum::Number(_, Written::Cents)) => price,
-                                _ => Datum::Text(printed(&number.clone().into()).into()),
-                            };
+                            if let Some(price @ Datum::Number(_, Written::Cents)) = field.flatten()
+                            {
+                                computed.value = price;
+                            }
                         }
                         (&computed.kind, &computed.value)
                     };
-                    let price = match value {
-                        Datum::Number(number, Written::Cents) if has_sign(index) => number.as_f64(),
+                    let printed = match value {
+                        Datum::Number(number, written) => {
+                            let price =
+                                number
+                                    .as_f64()
+                                    .zip(sign_at(index))
+                                    .map(|(amount, sign)| Price {
+                                        amount,
+                                        written: *written,
+                                        sign,
+                                        is_scaled,
+                                        has_magnitude: has_magnitude(index),
+                                    });
+                            let price = price.as_ref().and_then(Price::text);
+                            price.or_else(|| is_result.then(|| printed(&number.clone().into())))
+                        }
+                        Datum::Text(text)
+                            if is_qr
+                                && text.contains(['\r', '\n'])
+                                && !name.contains(r"\n")
+                                && !name.contains('\n')
+                                && is_in_vcard_value(&literals) =>
+                        {
+                            Some(text.replace("\r\n", "\n").replace(['\r', '\n'], r"\n"))
+                        }
                         _ => None,
                     };
-                    let price = price.map(|price| Datum::Text(format!("{price:.2}").into()));
-                    let value = price.as_ref().unwrap_or(value);
+                    let printed = printed.map(|text| Datum::Text(text.into()));
+                    let value = printed.as_ref().unwrap_or(value);
                     if matches!(value, Datum::Text(text) if text.trim().is_empty()) {
-                        self.lint_empty(name, source.clone(), path);
+                        self.lint_empty(name, source.clone(), path, is_whole);
                     }
                     let time = &mut self.repeated_time;
                     time.varies |= level == time.level && path.starts_with(&time.path);

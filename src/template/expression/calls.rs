@@ -432,6 +432,9 @@ impl<'a> Checker<'a> {
         } else {
             self.check(input)?
         };
+        if applied == "round" {
+            self.scales = Some(false);
+        }
         if filter.name == "warn" && self.row.is_some() {
             return Err(type_error("warn is a filter of templates, not of tables"));
         }

@@ -129,6 +129,8 @@ pub(super) struct Checker<'a> {
     pub(super) scope: Scope<'a>,
     pub(super) inputs: BTreeSet<Input>,
     pub(super) rare_plural_forms: BTreeSet<&'static str>,
+    /// See [`Expression::scales`](super::Expression::scales).
+    pub(super) scales: Option<bool>,
     /// For an expression over an input row: its columns, which replace the `scope`, and the calendar of its literals.
     pub(super) row: Option<(&'a mut RowScope, &'a Calendar)>,
     /// The byte at which the innermost invalid part starts.
@@ -143,6 +145,7 @@ impl<'a> Checker<'a> {
             scope,
             inputs: BTreeSet::new(),
             rare_plural_forms: BTreeSet::new(),
+            scales: None,
             row: None,
             error_offset: None,
             reads_ratios: false,
@@ -363,6 +366,9 @@ impl<'a> Checker<'a> {
 
     /// An arithmetic operation whose result is not rounded yet.
     fn formula(&mut self, operation: &ast::BinOp<'_>, symbol: &str) -> Checked<'a> {
+        if matches!(symbol, "*" | "/") {
+            self.scales = Some(true);
+        }
         calculation(
             self.term(&operation.left)?,
             symbol,

@@ -115,6 +115,8 @@ pub(super) struct Expression {
     pub(super) inputs: BTreeSet<Input>,
     /// The forms other than `zero`, `one` and `other` that it passes to `plural`.
     pub(super) rare_plural_forms: BTreeSet<&'static str>,
+    /// `true` if it multiplies or divides, and `false` if it rounds. `None`: it does neither.
+    pub(super) scales: Option<bool>,
 }
 
 fn type_error(message: impl Into<String>) -> Violation {
@@ -214,6 +216,7 @@ impl Expression {
         let mut generator = CodeGenerator::new("", "");
         generator.compile_expr(&checked.expr);
         Self {
+            scales: checker.scales,
             instructions: generator.finish().0,
             ty: checked.ty.detached(),
             kind: checked.ty.kind(),

@@ -165,7 +165,10 @@ impl<'a> Ranking<'a> {
             Some((kind, text)) => {
                 format!("most values are {kind}, but \"{text:.40}\" is invalid or ambiguous")
             }
-            None => match self.unread_quantity(texts) {
+            None => match self
+                .unread_quantity(texts)
+                .or_else(|| misordered_quantity(texts))
+            {
                 Some(text) => format!(
                     "the values are quantities such as \"{text:.40}\", whose unit or year is not read; write plain numbers or whole dates"
                 ),
@@ -238,6 +241,28 @@ impl<'a> Ranking<'a> {
         let seconds: Option<Vec<Value>> = seconds.into_iter().collect();
         Ok(seconds.or_else(|| texts.into_iter().map(time_of_day).collect()))
     }
+}
+
+/// The first text, if all are ordinals or have one unit of several words, and their numbers differ in length, so that
+/// text order is wrong.
+fn misordered_quantity<'t>(texts: &[&'t str]) -> Option<&'t str> {
+    const ORDINALS: [&str; 9] = ["st", "nd", "rd", "th", "er", "re", "e", "º", "ª"];
+    let split = |text: &&'t str| {
+        let length = text.find(|one: char| !one.is_ascii_digit() && one != ',' && one != '.')?;
+        let (number, unit) = text.split_at(length);
+        number
+            .starts_with(|first: char| first.is_ascii_digit())
+            .then_some((number.len(), unit))
+    };
+    let parts: Vec<(usize, &str)> = texts.iter().map(split).collect::<Option<_>>()?;
+    let &(length, unit) = parts.first()?;
+    let are_ordinals = parts
+        .iter()
+        .all(|(_, unit)| ORDINALS.iter().any(|one| one.eq_ignore_ascii_case(unit)));
+    let share_unit =
+        unit.starts_with(char::is_whitespace) && parts.iter().all(|(_, other)| *other == unit);
+    ((are_ordinals || share_unit) && parts.iter().any(|(other, _)| *other != length))
+        .then_some(texts[0])
 }
 
 fn time_of_day(text: &str) -> Option<Value> {

@@ -174,7 +174,8 @@ impl Template {
                 .rows
                 .pop()
                 .and_then(|mut row| row.values.remove(&list.name));
-            let items = items.unwrap_or_else(|| json!([]));
+            let mut items = items.unwrap_or_else(|| json!([]));
+            fill_blank_cells(fields, &mut items);
             unfilled.add(list, fields, &items, &parsed.columns);
             tables.insert(list.name.clone(), items);
         }
@@ -222,6 +223,19 @@ impl Template {
             copies.insert(list.name.clone(), copy);
         }
         copies
+    }
+}
+
+/// Makes the blank cells of a required text's column empty texts.
+fn fill_blank_cells(fields: &Variables, items: &mut Value) {
+    let required = fields.0.iter().filter(|field| field.default.is_none());
+    for Variable { name, .. } in required.filter(|field| matches!(field.kind, Kind::Text { .. })) {
+        let has_text = |item: &Values| item.get(name).is_some_and(|text| !text.is_null());
+        if objects(items).any(|item| has_text(item)) {
+            for item in objects(items).filter(|item| !has_text(item)) {
+                item.insert(name.clone(), "".into());
+            }
+        }
     }
 }
 

@@ -131,7 +131,14 @@ impl Timeline {
                     .position(|used| used.is_of(url, SourceKind::Captions));
                 if let Some(source) = source.and_then(|source| self.sources.get(source)) {
                     cues.clone_from(&source.info.cues);
-                    warnings.extend(source.info.notices.iter().map(|one| one.warning(&path)));
+                    warnings.extend(source.info.notices.iter().map(|notice| {
+                        // An upload only warns of it.
+                        if notice.code == WarningCode::CaptionsEmpty.as_str() {
+                            Warning::of(&path, WarningCode::CuesMissing, &notice.message)
+                        } else {
+                            notice.warning(&path)
+                        }
+                    }));
                 }
             } else {
                 let (transcript, missing) =

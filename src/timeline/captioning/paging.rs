@@ -543,7 +543,7 @@ mod tests {
             let (timeline, warnings) =
                 try_resolve(&body, vec![probe(b"WEBVTT\n").unwrap()]).unwrap();
             let codes = Vec::from_iter(warnings.iter().map(|warning| warning.code.as_str()));
-            assert_eq!(codes, ["captions_empty"], "{body}");
+            assert_eq!(codes, ["cues_missing"], "{body}");
             assert_eq!(timeline.frames, 30);
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use framelane_composition::time::MediaTime;
 use framelane_composition::{
-    Aspect, Element, ElementKind, Motion, Primitive, Warning, WarningCode,
+    Aspect, Curve, CurveName, Element, ElementKind, Motion, Primitive, Warning, WarningCode,
 };
 
 use crate::Timeline;
@@ -201,7 +201,7 @@ impl Survey<'_> {
 }
 
 /// Whether an element moves through its box, as a ticker or a reel of digits does.
-pub(crate) fn travels(element: &Element) -> bool {
+fn travels(element: &Element) -> bool {
     let moves = |motion: &Motion| motion.custom.is_some();
     element.common().animates(&[Aspect::Position])
         || element.offset_path().is_some()
@@ -289,6 +289,30 @@ impl Timeline {
             );
         }
         warnings.into_values().collect()
+    }
+
+    /// Whether an element overflows its box, or is in a box that overflows, and none of these clips or scrolls.
+    pub(crate) fn is_pushed_by_box(&self, element: &Element) -> bool {
+        let overflows = |one: &Element| self.boxes.overflows.contains_key(&one.index);
+        let clips =
+            |one: &Element| one.flex().is_some() && one.visual().is_some_and(|visual| visual.clip);
+        self.lineage(element).any(overflows)
+            && !self
+                .lineage(element)
+                .any(|one| clips(one) || self.may_scroll(one))
+    }
+
+    /// Whether an element may move by more than the catalogue's entrances, exits and loops.
+    pub(crate) fn may_scroll(&self, element: &Element) -> bool {
+        let is_scroll = |motion: &Motion| {
+            motion.easing == Curve::Named(CurveName::Linear) || motion.distance.is_some()
+        };
+        travels(element)
+            || element.is_reflowed()
+            || self.composition.is_grouped(element)
+            || element
+                .visual()
+                .is_some_and(|visual| visual.motion.iter().any(is_scroll))
     }
 
     /// Whether a box explains why parts of an element are not visible: it clips, or has the warning `box_overflow`.

@@ -1,14 +1,15 @@
-//! Full-frame videos that hide other elements only because of the order of a list.
+//! Elements that hide others only because of the order of a list.
 
 use std::collections::BTreeMap;
 
-use framelane_composition::{Element, ElementKind, Fit, Warning, WarningCode};
+use framelane_composition::{Element, ElementKind, Fill, Fit, Warning, WarningCode};
 
 use super::qr::obstruction::hidden_area;
 use super::slips::Known;
 use crate::Timeline;
+use crate::data::layout::Edges;
 
-/// Pixels of the canvas that a full-frame element may leave free on each side.
+/// Pixels by which the sides of equal boxes may differ.
 const TOLERANCE: f64 = 1.0;
 
 /// The code for an `element` that `cover` hides throughout.
@@ -17,21 +18,81 @@ pub(super) fn code_of_hidden(
     element: &Element,
     cover: &Element,
 ) -> WarningCode {
-    let is_overlay = |stacked: &Element| {
-        stacked.scene().is_some()
-            || matches!(element.kind, ElementKind::Image(_) | ElementKind::Shape(_))
+    let is_content = |stacked: &Element| match element.kind {
+        ElementKind::Text(_) | ElementKind::Scene(_) => {
+            stacked.scene().is_some() && is_video(cover) && is_full_frame(timeline, cover)
+        }
+        _ => true,
     };
     // A backdrop filter has a failure of its own.
-    let fails = matches!(cover.kind, ElementKind::Video(_))
-        && !element.has_backdrop()
-        && stacked_by_default(timeline, element, cover).is_some_and(is_overlay)
-        && is_full_frame(timeline, cover)
-        && !is_backdrop(timeline, element);
+    let fails = !element.has_backdrop()
+        && stacked_by_default(timeline, element, cover).is_some_and(is_content)
+        && !states_contain(cover)
+        && !is_spare_backdrop(timeline, element, cover)
+        && !is_placeholder(timeline, element, cover)
+        && !is_auxiliary(timeline, element);
     if fails {
         WarningCode::ElementCovered
     } else {
         WarningCode::ElementHidden
     }
+}
+
+fn is_video(element: &Element) -> bool {
+    matches!(element.kind, ElementKind::Video(_))
+}
+
+/// Another source would leave free a part of the box that this one fills.
+fn states_contain(element: &Element) -> bool {
+    element.fit() == Fit::Contain && element.common().stated.has("fit")
+}
+
+/// Whether `element` is a backdrop for the sources that leave a part of the canvas free.
+fn is_spare_backdrop(timeline: &Timeline, element: &Element, cover: &Element) -> bool {
+    let is_blurred = element.look().is_some_and(|look| look.blur > 0.0)
+        || element
+            .visual()
+            .is_some_and(|visual| visual.filter_blur > 0.0);
+    let digest = |one: &Element| Some(timeline.sources[timeline.source_of(one.index)?.0].digest);
+    let is_copy = digest(element).is_some_and(|own| digest(cover) == Some(own));
+    is_backdrop(timeline, element)
+        && (is_video(cover) && !is_video(element) || is_blurred || is_copy)
+}
+
+/// Whether `element` stands in for a photo of its size, or is the track of a full bar.
+fn is_placeholder(timeline: &Timeline, element: &Element, cover: &Element) -> bool {
+    let may_be = match (&element.kind, &cover.kind) {
+        (ElementKind::Shape(_), _) => true,
+        // Full-frame photos are slides that lack their times.
+        (ElementKind::Image(_), ElementKind::Image(_)) => !is_full_frame(timeline, element),
+        _ => false,
+    };
+    let edges = resting_edges(timeline, element).zip(resting_edges(timeline, cover));
+    may_be
+        && element.common().parent == cover.common().parent
+        && edges.is_some_and(|(own, other)| {
+            own.iter()
+                .zip(other)
+                .all(|(own, other)| (own - other).abs() <= TOLERANCE)
+        })
+}
+
+/// Whether an element serves others as a mask, a path or a target, or paints nothing.
+fn is_auxiliary(timeline: &Timeline, element: &Element) -> bool {
+    let composition = &timeline.composition;
+    let is_target = |id: &String| {
+        let mut aims = composition.elements.iter().flat_map(Element::aims);
+        aims.any(|aim| aim.target.of == *id)
+    };
+    is_unpainted(element)
+        || composition.is_part_of_mask(element)
+        || composition.is_offset_path(element)
+        || element.common().id.as_ref().is_some_and(is_target)
+}
+
+pub(super) fn is_unpainted(element: &Element) -> bool {
+    matches!(&element.kind, ElementKind::Shape(shape)
+        if shape.half_stroke() == 0.0 && matches!(shape.fill, Fill::Solid(color) if color.a == 0))
 }
 
 /// One warning for each audible full-frame video that starts below another.
@@ -46,6 +107,7 @@ pub(super) fn overlapping_clips(timeline: &Timeline, known: &[Known]) -> Vec<War
         let is_candidate = !composition.is_hosted()
             && element.is_visible()
             && timeline.gain(element) > 0.0
+            && !known[element.index].source.is_silent
             && !composition.is_part_of_mask(element)
             && is_full_frame(timeline, element);
         let frames = timeline.frames_of_element(element)?;
@@ -59,11 +121,14 @@ pub(super) fn overlapping_clips(timeline: &Timeline, known: &[Known]) -> Vec<War
     for &(lower, source, (first, last)) in &clips {
         let mut simultaneous = by_start[&first].iter();
         let cover = simultaneous.find(|&&(upper, upper_source, frames)| {
-            // A video that is contained on request is an inset.
-            let is_inset = || upper.fit() == Fit::Contain && upper.common().stated.has("fit");
+            // Such as an inset, or B-roll over an interview.
+            let is_deliberate = || {
+                let fields = ["duration", "out_point", "keep", "volume"];
+                states_contain(upper) || !upper.common().stated.lacks(&fields)
+            };
             let middle = || timeline.time_of(first.midpoint(last.min(frames.1)));
             upper_source != source
-                && !is_inset()
+                && !is_deliberate()
                 && timeline.is_below(lower, upper)
                 && stacked_by_default(timeline, lower, upper).is_some()
                 && hidden_area(timeline, upper, known, middle()).is_some()
@@ -103,10 +168,8 @@ fn is_backdrop(timeline: &Timeline, element: &Element) -> bool {
 /// Whether the box of an element fills the canvas at rest.
 fn is_full_frame(timeline: &Timeline, element: &Element) -> bool {
     let fills = |part: &Element| {
-        let placement = timeline.placement(part)?;
         let canvas = timeline.canvas_of(part);
-        let own = [0.0, 0.0, placement.size.0, placement.size.1];
-        let [left, top, right, bottom] = placement.bounds(canvas, own);
+        let [left, top, right, bottom] = resting_edges(timeline, part)?;
         let free = [left, top, canvas.0 - right, canvas.1 - bottom];
         Some(free.iter().all(|pixels| *pixels <= TOLERANCE))
     };
@@ -114,4 +177,11 @@ fn is_full_frame(timeline: &Timeline, element: &Element) -> bool {
         && timeline
             .lineage(element)
             .all(|part| fills(part) == Some(true))
+}
+
+/// The box of an element at rest, in its scene.
+fn resting_edges(timeline: &Timeline, element: &Element) -> Option<Edges> {
+    let placement = timeline.placement(element)?;
+    let own = [0.0, 0.0, placement.size.0, placement.size.1];
+    Some(placement.bounds(timeline.canvas_of(element), own))
 }

@@ -166,7 +166,7 @@ pub(super) fn unfilled_masks(timeline: &Timeline, known: &[Known]) -> Vec<Correc
     };
     let elements = timeline.composition.elements.iter();
     elements
-        .filter(|element| element.may_cover_mask() && known[element.index].opaque)
+        .filter(|element| element.may_cover_mask() && known[element.index].source.is_opaque)
         .filter(|element| is_unfilled(element) == Some(true))
         .map(|element| Correction::Cover(element.index))
         .collect()

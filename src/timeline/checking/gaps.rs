@@ -146,7 +146,7 @@ impl<'a> Coverage<'a> {
         }
         let mut children = self.timeline.composition.children(Some(element.index));
         match &element.kind {
-            ElementKind::Image(_) if !known.opaque => Role::Card,
+            ElementKind::Image(_) if !known.source.is_opaque => Role::Card,
             ElementKind::Video(_) | ElementKind::Image(_) => Role::Shot,
             ElementKind::Shape(shape) if !matches!(shape.fill, Fill::Solid(color) if color.a < u8::MAX) => {
                 Role::Card

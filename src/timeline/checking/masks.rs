@@ -24,13 +24,7 @@ pub(crate) fn warnings(
             continue;
         };
         let opaque = opaque_matte(timeline, element, mask, known[mask.index]);
-        let may_be_photo = match &mask.kind {
-            ElementKind::Video(video) => {
-                video.may_be_image && timeline.probed_source(mask).is_none()
-            }
-            kind => matches!(kind, ElementKind::Image(_)),
-        };
-        if opaque.is_some() && may_be_photo && !element.common().stated.has("mask_mode") {
+        if opaque.is_some() && mask.is_footage() && !element.common().stated.has("mask_mode") {
             corrections.push(Correction::LuminanceMask(element.index));
         }
         warnings.extend(opaque);
@@ -54,7 +48,9 @@ fn opaque_matte(
         _ => return None,
     };
     // A rectangle of one colour is meant as a window.
-    if matches!(&mask.kind, ElementKind::Shape(shape) if matches!(shape.fill, Fill::Solid(_))) {
+    if known.source.is_flat
+        || matches!(&mask.kind, ElementKind::Shape(shape) if matches!(shape.fill, Fill::Solid(_)))
+    {
         return None;
     }
     let (first, last) = timeline.frames_of_element(mask)?;

@@ -21,6 +21,8 @@ const MIN_MODULE_PIXELS: f64 = 2.0;
 const RECOMMENDED_MODULE_PIXELS: f64 = 4.0;
 /// The least difference in luma between the modules and their white background, 0 to 1.
 const MIN_CONTRAST: f64 = 0.4;
+/// Below this difference, no scanner reads the code.
+const NO_CONTRAST: f64 = 0.05;
 
 /// Why a code may not scan in a frame, with the remedy.
 enum Fault {
@@ -112,7 +114,9 @@ fn fault(layer: &Layer, modules: f64, scale: f64) -> Option<String> {
     let decoration = layer.decoration.unwrap_or(Decoration::NONE);
     // A finder pattern needs one light module around it.
     let reach = side / 2.0 - f64::from(QR_MARGIN - 1) * module;
-    if decoration.mask.is_some() {
+    if contrasts(layer).is_some_and(|(_, most)| most < NO_CONTRAST) {
+        Some("its fill is as light as its white background; use a dark fill".to_owned())
+    } else if decoration.mask.is_some() {
         // Even a circle cuts the corners of the smallest code.
         Some(
             "mask_shape cuts its finder patterns; put the code on a larger shape instead"
@@ -132,19 +136,25 @@ fn fault(layer: &Layer, modules: f64, scale: f64) -> Option<String> {
 }
 
 fn is_faint(layer: &Layer) -> bool {
-    layer
-        .graphic
-        .as_ref()
-        .is_some_and(|graphic| match &graphic.fill {
-            Fill::Solid(color) => is_light(*color),
-            Fill::Gradient(gradient) => gradient.stops.iter().any(|stop| is_light(stop.color)),
-        })
+    contrasts(layer).is_some_and(|(least, _)| least < MIN_CONTRAST)
 }
 
-fn is_light(Rgba { r, g, b, a }: Rgba) -> bool {
+/// The least and the most contrast of the fill's colours.
+fn contrasts(layer: &Layer) -> Option<(f64, f64)> {
+    let range = |color| (contrast(color), contrast(color));
+    match &layer.graphic.as_ref()?.fill {
+        Fill::Solid(color) => Some(range(*color)),
+        Fill::Gradient(gradient) => {
+            let ranges = gradient.stops.iter().map(|stop| range(stop.color));
+            ranges.reduce(|one, other| (one.0.min(other.0), one.1.max(other.1)))
+        }
+    }
+}
+
+fn contrast(Rgba { r, g, b, a }: Rgba) -> f64 {
     let [red, green, blue, alpha] = [r, g, b, a].map(|level| f64::from(level) / 255.0);
     let luma = 0.2126 * red + 0.7152 * green + 0.0722 * blue;
-    (1.0 - luma) * alpha < MIN_CONTRAST
+    (1.0 - luma) * alpha
 }
 
 /// Whether the rounded box or its border hides the point that is `reach` from the centre on both axes.

@@ -33,23 +33,45 @@ pub(crate) struct Known {
     pub(crate) time: bool,
     /// Its place and size.
     pub(crate) bounds: bool,
-    /// That its source has no alpha.
-    pub(crate) opaque: bool,
+    pub(crate) source: Inspected,
+}
+
+/// What only the content of a source tells. `false`: it is not so, or is unknown.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Inspected {
+    /// It has no transparency.
+    pub is_opaque: bool,
+    /// It is an image of one colour.
+    pub is_flat: bool,
+    /// Its audio track holds only silence.
+    pub is_silent: bool,
+}
+
+impl Inspected {
+    /// A source of which only that is known.
+    pub const fn opaque(is_opaque: bool) -> Self {
+        Self {
+            is_opaque,
+            is_flat: false,
+            is_silent: false,
+        }
+    }
 }
 
 impl Timeline {
     /// Warnings about gaps, hidden elements, text that runs off the canvas or lacks contrast, uneven strokes, and motions,
     /// keyframes or durations beyond an element. `is_opaque` tells whether an element's source is known to have no alpha.
     pub fn layout_warnings(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Warning> {
-        self.slips(&self.all_known(is_opaque), RENDER_BUDGET, &mut Vec::new())
+        let known = self.all_known(|element| Inspected::opaque(is_opaque(element)));
+        self.slips(&known, RENDER_BUDGET, &mut Vec::new())
     }
 
     /// What is known about each element once the sources are probed.
-    pub(crate) fn all_known(&self, is_opaque: impl Fn(&Element) -> bool) -> Vec<Known> {
+    pub(crate) fn all_known(&self, inspected: impl Fn(&Element) -> Inspected) -> Vec<Known> {
         let known = |element| Known {
             time: true,
             bounds: true,
-            opaque: is_opaque(element),
+            source: inspected(element),
         };
         self.composition.elements.iter().map(known).collect()
     }
@@ -111,8 +133,11 @@ impl Timeline {
         warnings.extend(self.visibility_warnings(known, budget, &mut contrast));
         warnings.extend(contrast.warnings(budget, corrections));
         for overlap in super::covering::overlapping_clips(self, known) {
-            let hidden = WarningCode::ElementHidden.as_str();
-            warnings.retain(|other| other.path != overlap.path || other.code != hidden);
+            let hidden =
+                [WarningCode::ElementHidden, WarningCode::ElementCovered].map(WarningCode::as_str);
+            warnings.retain(|other| {
+                other.path != overlap.path || !hidden.contains(&other.code.as_str())
+            });
             warnings.push(overlap);
         }
         warnings

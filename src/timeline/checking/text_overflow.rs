@@ -21,6 +21,7 @@ pub(crate) struct Excess {
     /// Pixels beyond the left, top, right and bottom edge; negative within.
     pub(crate) sides: [f64; 4],
     pub(crate) transform: Homography,
+    /// Whether it is partly on the canvas, or would be if its box did not overflow.
     is_partly_on: bool,
 }
 
@@ -44,6 +45,12 @@ impl Timeline {
         let text = self.written(element, at)?;
         let layer = self.unclipped_layer(element, at)?;
         let mut edges = text_edges(text, layer.size);
+        if let Some(&[_, top, _, bottom]) = self.boxes.painted.get(&element.index) {
+            // Accents and descenders.
+            let offset = text.style.top(layer.size.1, text.lines.height);
+            edges[1] = edges[1].min(offset + top);
+            edges[3] = edges[3].max(offset + bottom);
+        }
         if element.visual()?.clip {
             edges = clipped(edges, layer.size);
         }
@@ -56,16 +63,14 @@ impl Timeline {
             .unwrap_or(layer.transform)
             .then(&viewport.offset);
         let [left, top, right, bottom] = layout::bounds(&transform, (width, height), edges);
+        let is_on = right > 0.0 && bottom > 0.0 && left < width && top < height;
         Some(Excess {
             at,
             sides: [-left, -top, right - width, bottom - height],
             transform,
             is_partly_on: edges[0] < edges[2]
                 && edges[1] < edges[3]
-                && right > 0.0
-                && bottom > 0.0
-                && left < width
-                && top < height,
+                && (is_on || self.is_pushed_by_box(element)),
         })
     }
 

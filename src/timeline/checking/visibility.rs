@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use framelane_composition::time::MediaTime;
 use framelane_composition::{
-    Aspect, Element, ElementKind, Fill, Length, Size, StackDirection, Track, Warning, WarningCode,
+    Aspect, Element, Fill, Length, Size, StackDirection, Track, Warning, WarningCode,
 };
 use framelane_types::FrameIndex;
 use kurbo::Shape as _;
@@ -85,6 +85,15 @@ impl Timeline {
                 let (visual, known) = (element.visual()?, known[element.index]);
                 let moves = self.composition.overrides(element) || !visual.motion.is_empty();
                 if self.is_cut_by_box(element) {
+                    let is_shown =
+                        known.bounds && (known.time || !moves) && self.is_pushed_by_box(element);
+                    if let Some(message) = is_shown.then(|| self.text_overflow(element)).flatten() {
+                        return Some(Warning::of(
+                            element.path(),
+                            WarningCode::TextOffCanvas,
+                            message,
+                        ));
+                    }
                     let message = self.box_overflow(element).filter(|_| known.bounds)?;
                     return Some(Warning::of(
                         element.path(),
@@ -144,9 +153,7 @@ impl Timeline {
 
     /// Whether it is an unpainted shape that serves as an `offset_path`.
     fn is_only_followed(&self, element: &Element) -> bool {
-        matches!(&element.kind, ElementKind::Shape(shape)
-            if shape.half_stroke() == 0.0 && matches!(shape.fill, Fill::Solid(color) if color.a == 0))
-            && self.composition.is_offset_path(element)
+        covering::is_unpainted(element) && self.composition.is_offset_path(element)
     }
 
     fn hidden_behind(&self, element: &Element, cover: &Element) -> Option<String> {
@@ -458,7 +465,9 @@ pub(crate) fn solid(layer: &Layer, known: Known) -> Option<Edges> {
         && (layer.distortion, decoration.wipe, decoration.mask) == (None, None, None)
         && layer.passes.iter().all(Pass::preserves_opacity);
     let (edges, radius) = match (layer.content, layer.graphic.as_deref().filter(|_| is_plain)) {
-        (Content::Video { .. } | Content::Still { .. }, _) if is_plain && known.opaque => {
+        (Content::Video { .. } | Content::Still { .. }, _)
+            if is_plain && known.source.is_opaque =>
+        {
             (content_edges(layer), 0.0)
         }
         (Content::Scene { .. }, _)

@@ -1,10 +1,10 @@
 //! Texts that are meant to be larger than the canvas: those that scroll, and those with a stated width beyond it.
 
 use framelane_composition::time::MediaTime;
-use framelane_composition::{Composition, Curve, CurveName, Element, Motion, Size};
+use framelane_composition::{Composition, Element, Size};
 
 use crate::Timeline;
-use crate::checking::clipping::travels;
+
 use crate::checking::text_overflow::TOLERANCE;
 use crate::checking::visibility::text_edges;
 use crate::data::layout;
@@ -34,20 +34,23 @@ fn canvas(timeline: &Timeline, text: &Element) -> [f64; 2] {
     timeline.canvas_of(outermost).into()
 }
 
-/// Whether the `request` makes a text wider than the canvas. The timeline has only its laid-out width. A box that is as wide
-/// has the warning `box_overflow`, so its texts are not searched.
+/// Whether the `request` makes a text, or a box around it, wider than the canvas. The timeline has only the laid-out widths.
 pub(super) fn has_wide_box(request: &Composition, timeline: &Timeline, text: &Element) -> bool {
-    let stated = &request.elements[text.index];
-    let keys = stated.common().keyframes.as_ref();
-    let last = keys.and_then(|keys| keyframes::last(&keys.width));
-    let own = stated.visual().map(|visual| visual.width);
     let [canvas_width, _] = canvas(timeline, text);
-    match last.map(Size::Length).or(own) {
-        Some(Size::Length(width)) => {
-            width.pixels(timeline.canvas_of(text).0) >= canvas_width + TOLERANCE
-        }
-        _ => false,
-    }
+    std::iter::once(text)
+        .chain(open_boxes(timeline, text))
+        .any(|element| {
+            let stated = &request.elements[element.index];
+            let keys = stated.common().keyframes.as_ref();
+            let last = keys.and_then(|keys| keyframes::last(&keys.width));
+            let own = stated.visual().map(|visual| visual.width);
+            match last.map(Size::Length).or(own) {
+                Some(Size::Length(width)) => {
+                    width.pixels(timeline.canvas_of(element).0) >= canvas_width + TOLERANCE
+                }
+                _ => false,
+            }
+        })
 }
 
 /// Where a text is on its canvas at one time.
@@ -69,7 +72,7 @@ impl Place {
         let mut opacity = layer.opacity;
         for parent in open_boxes(timeline, text) {
             let layer = timeline.unclipped_layer(parent, at)?;
-            if may_scroll(timeline, parent) {
+            if timeline.may_scroll(parent) {
                 carrier = both(carrier, [0.0, 0.0, layer.size.0, layer.size.1]);
             }
             edges = layout::finite_bounds(&layer.transform, edges)?;
@@ -106,19 +109,6 @@ impl Place {
     }
 }
 
-/// Whether an element may move by more than the catalogue's entrances, exits and loops.
-fn may_scroll(timeline: &Timeline, element: &Element) -> bool {
-    let is_scroll = |motion: &Motion| {
-        motion.easing == Curve::Named(CurveName::Linear) || motion.distance.is_some()
-    };
-    travels(element)
-        || element.is_reflowed()
-        || timeline.composition.is_grouped(element)
-        || element
-            .visual()
-            .is_some_and(|visual| visual.motion.iter().any(is_scroll))
-}
-
 /// The number of leading `places` in which a text is absent, and then arrives if that takes at most `limit` seconds.
 fn entrance(places: &[Option<Place>], limit: f64) -> usize {
     let absent = places.iter().take_while(|place| place.is_none()).count();
@@ -144,9 +134,7 @@ pub(super) fn scrolls(
     at: MediaTime,
     em: f64,
 ) -> bool {
-    let is_movable = timeline
-        .lineage(text)
-        .any(|part| may_scroll(timeline, part));
+    let is_movable = timeline.lineage(text).any(|part| timeline.may_scroll(part));
     let Some(usual) = is_movable.then(|| Place::of(timeline, text, at)).flatten() else {
         return false;
     };

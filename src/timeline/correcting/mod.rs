@@ -23,10 +23,10 @@ use framelane_composition::{
 use shaders::catalogue::MaskMode;
 
 pub use self::applied::{AppliedCorrection, applied_corrections};
-use super::checking::slips::{Known, RENDER_BUDGET};
+use super::checking::slips::{Inspected, Known, RENDER_BUDGET};
 use super::checking::{contrast, cropping};
 use super::resolving::covers;
-use super::{MediaInfo, ResolveError, Resolved, Source, TextMeasure, Timeline};
+use super::{ResolveError, Resolved, Source, TextMeasure, Timeline};
 use crate::data::correction::{Correction, MAX_CANVAS_SIDE};
 use crate::evaluating::stacking::Stacking;
 use crate::speech::Speech;
@@ -191,18 +191,20 @@ pub struct Resolver<'a> {
 }
 
 impl Resolver<'_> {
-    /// Resolves, checks and corrects. `is_opaque` tells whether the source with an index is known to have no alpha.
+    /// Resolves, checks and corrects. `inspected` describes the source with an index.
     ///
     /// # Errors
     /// As [`Timeline::resolve`].
     pub fn resolve_checked(
         &self,
-        is_opaque: impl Fn(usize, &MediaInfo) -> bool,
+        inspected: impl Fn(usize) -> Inspected,
     ) -> Result<Checked, ResolveError> {
         let known = |timeline: &Timeline| {
             timeline.all_known(|element| {
                 let source = timeline.source_of(element.index);
-                source.is_some_and(|(index, info)| is_opaque(index, info))
+                source
+                    .map(|(index, _)| inspected(index))
+                    .unwrap_or_default()
             })
         };
         self.resolve_checked_with(known, RENDER_BUDGET)

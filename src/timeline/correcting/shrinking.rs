@@ -55,6 +55,10 @@ struct Search {
     /// At its full size.
     excess: Excess,
     margin: f64,
+    /// The outermost box, if it or its content overflows. Its texts move each other, so they shrink together.
+    tree: Option<usize>,
+    /// Whether it shrinks until that box fits too.
+    fits_box: bool,
     /// The factor of its font size that is used, and one that is too large.
     low: f64,
     high: f64,
@@ -76,8 +80,7 @@ impl Search {
             && upright_bounds(transform, [0.0, 0.0, 1.0, 1.0]).is_some();
         let is_fixed = style.text_fit == TextFit::None && element.common().stated.has("text_fit");
         let em = style.largest_font_size() * transform.d.abs();
-        let shrinks = excess.pixels() >= TOLERANCE
-            && is_upright
+        let shrinks = is_upright
             && !is_fixed
             && style.marquee.is_none()
             && em <= MAX_SIZE * shorter
@@ -87,6 +90,8 @@ impl Search {
             element: element.index,
             excess,
             margin: MARGIN * shorter,
+            tree: None,
+            fits_box: false,
             low: (style.min_font_size / style.font_size).min(1.0),
             high: 1.0,
         })
@@ -106,8 +111,8 @@ impl Search {
             .is_some_and(|sides| sides.iter().all(|side| *side < TOLERANCE))
     }
 
-    /// Halves the range. `timeline` has the text at [`Self::middle`].
-    fn step(&mut self, timeline: &Timeline) {
+    /// Whether it has a margin to the edges that it crossed, and crosses no other.
+    fn is_clear(&self, timeline: &Timeline) -> bool {
         let is_clear = |(now, before): (f64, f64)| {
             now < if before < TOLERANCE {
                 TOLERANCE
@@ -116,12 +121,40 @@ impl Search {
             }
         };
         let sides = self.sides(timeline);
-        if sides.is_some_and(|sides| sides.into_iter().zip(self.excess.sides).all(is_clear)) {
+        sides.is_some_and(|sides| sides.into_iter().zip(self.excess.sides).all(is_clear))
+            && !(self.fits_box && self.is_pushed(timeline))
+    }
+
+    fn is_pushed(&self, timeline: &Timeline) -> bool {
+        timeline.is_pushed_by_box(&timeline.composition.elements[self.element])
+    }
+
+    /// Halves the range, by whether the text is clear at [`Self::middle`].
+    fn step(&mut self, is_clear: bool) {
+        if is_clear {
             self.low = self.middle();
         } else {
             self.high = self.middle();
         }
     }
+
+    /// The element that stands for all texts that shrink with it.
+    fn unit(&self) -> usize {
+        self.tree.unwrap_or(self.element)
+    }
+}
+
+/// The [units](Search::unit) in which some search `is_found`.
+fn units(searches: &[Search], is_found: impl Fn(&Search) -> bool) -> BTreeSet<usize> {
+    let found = searches.iter().filter(|search| is_found(search));
+    found.map(Search::unit).collect()
+}
+
+/// The outermost of the boxes that lay an element out.
+fn outermost_box(timeline: &Timeline, element: &Element) -> Option<usize> {
+    let boxes = timeline.composition.ancestors(element);
+    let boxes = boxes.take_while(|parent| parent.flex().is_some());
+    Some(boxes.last()?.index)
 }
 
 /// The texts with the warning `text_off_canvas`.
@@ -164,17 +197,32 @@ impl Texts {
     ) -> Result<Vec<Correction>, ResolveError> {
         let timeline = &checked.timeline;
         let request = &resolver.composition;
-        let mut searches: Vec<Search> = crossing(checked)
-            .filter(|element| timeline.captions_of(element.index).is_empty())
-            .filter(|element| self.searched.insert(element.index))
-            .filter_map(|element| {
-                // Before `text_fit` has changed it.
-                let style = style_of(&request.elements[element.index])?;
-                let frames = timeline.frames_of_element(element)?;
-                let (excess, _) = timeline.usual_excess(element, TOLERANCE)?;
-                Search::new(request, timeline, element, style, frames, excess)
-            })
-            .collect();
+        let crossing = BTreeSet::from_iter(crossing(checked).map(|element| element.index));
+        if crossing.is_empty() {
+            return Ok(Vec::new());
+        }
+        let elements = &timeline.composition.elements;
+        let pushed = crossing
+            .iter()
+            .map(|index| &elements[*index])
+            .filter(|text| timeline.is_pushed_by_box(text));
+        let trees = BTreeSet::from_iter(pushed.filter_map(|text| outermost_box(timeline, text)));
+        let search = |element: &Element| {
+            // Before `text_fit` has changed it.
+            let style = style_of(&request.elements[element.index])?;
+            let tree = outermost_box(timeline, element).filter(|tree| trees.contains(tree));
+            let is_new = (tree.is_some() || crossing.contains(&element.index))
+                && element.is_visible()
+                && timeline.captions_of(element.index).is_empty()
+                && self.searched.insert(element.index);
+            let frames = is_new.then(|| timeline.frames_of_element(element))??;
+            let (excess, _) = timeline.usual_excess(element, TOLERANCE)?;
+            let search = Search::new(request, timeline, element, style, frames, excess)?;
+            Some(Search { tree, ..search })
+        };
+        let mut searches = Vec::from_iter(elements.iter().filter_map(search));
+        let cut = units(&searches, |search| search.excess.pixels() >= TOLERANCE);
+        searches.retain(|search| cut.contains(&search.unit()));
         let probe = |searches: &[Search], change: &dyn Fn(&Search, &mut TextStyle)| {
             let resolved = resolver.resolve(&timeline.corrections, |composition| {
                 skip_cues(composition);
@@ -188,12 +236,22 @@ impl Texts {
             resolved.map(|(timeline, _)| timeline)
         };
         if !searches.is_empty() {
-            let letters = probe(&searches, &|_, style| *style = one_letter(style))?;
-            searches.retain(|search| search.is_within(&letters));
+            let letters = probe(&searches, &|search, style| {
+                *style = one_letter(style);
+                if search.tree.is_some() {
+                    scale_font(style, search.low);
+                }
+            })?;
+            let placed = units(&searches, |search| !search.is_within(&letters));
+            searches.retain(|search| !placed.contains(&search.unit()));
         }
         if !searches.is_empty() {
             let smallest = probe(&searches, &|search, style| scale_font(style, search.low))?;
-            let too_long = searches.extract_if(.., |search| !search.is_within(&smallest));
+            for search in &mut searches {
+                search.fits_box = search.tree.is_some() && !search.is_pushed(&smallest);
+            }
+            let cut = units(&searches, |search| !search.is_within(&smallest));
+            let too_long = searches.extract_if(.., |search| cut.contains(&search.unit()));
             self.outcomes.extend(too_long.filter_map(|search| {
                 let min_font_size = style_of(&request.elements[search.element])?.min_font_size;
                 Some((search.element, Outcome::TooLong { min_font_size }))
@@ -206,8 +264,9 @@ impl Texts {
             let halved = probe(&searches, &|search, style| {
                 scale_font(style, search.middle());
             })?;
+            let too_large = units(&searches, |search| !search.is_clear(&halved));
             for search in &mut searches {
-                search.step(&halved);
+                search.step(!too_large.contains(&search.unit()));
             }
         }
         let texts = Vec::from_iter(searches.into_iter().map(|search| Shrunk {
@@ -312,7 +371,9 @@ pub(super) fn shrink_pages(resolver: &Resolver<'_>, checked: &mut Checked) -> bo
 fn shrink_page(resolver: &Resolver<'_>, timeline: &mut Timeline, page: usize) -> Option<f64> {
     let caption = &timeline.captions[page];
     let element = &timeline.composition.elements[caption.element];
-    let excess = timeline.excess_of_page(element, caption)?;
+    let excess = timeline
+        .excess_of_page(element, caption)
+        .filter(|excess| excess.pixels() >= TOLERANCE)?;
     let first = timeline.frame_from(caption.span.0);
     let last = timeline.frame_from(caption.span.1).saturating_sub(1);
     let request = &resolver.composition;
@@ -340,7 +401,7 @@ fn shrink_page(resolver: &Resolver<'_>, timeline: &mut Timeline, page: usize) ->
     }
     for _ in 0..STEPS {
         set(timeline, full.style.clone(), search.middle());
-        search.step(timeline);
+        search.step(search.is_clear(timeline));
     }
     set(timeline, full.style, search.low);
     let font_size = timeline.captions[page].style.font_size;

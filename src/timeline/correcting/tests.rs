@@ -87,7 +87,10 @@ pub(crate) fn rendered(body: &Value) -> (Timeline, String) {
         limits: &limits,
     };
     let checked = resolver
-        .resolve_checked(|index, _| !uses[index].url.contains(".png"))
+        .resolve_checked(|index| crate::Inspected {
+            is_flat: uses[index].url.contains(".flat"),
+            ..crate::Inspected::opaque(!uses[index].url.contains(".png"))
+        })
         .unwrap();
     assert!(checked.timeline.is_of(resolver.composition), "{body}");
     let warnings = [
@@ -222,6 +225,34 @@ fn a_long_text_shrinks_until_it_has_a_margin() {
 }
 
 #[test]
+fn the_texts_of_a_box_that_leaves_the_canvas_shrink_together() {
+    let card = |letters, fields: &Value| {
+        let texts = all(&[
+            text(5, &json!({"font_size": 40})),
+            text(letters, &json!({})),
+        ]);
+        let card = json!({"type": "box", "padding": 40, "duration": 2, "flex_direction": "column"});
+        all(&[with(with(card, &texts), fields)])
+    };
+    let none = json!({});
+    let (timeline, warnings) = rendered(&card(50, &none));
+    assert_eq!(warnings, "");
+    // Fifty letters are 25 em wide.
+    assert!(
+        (47.0..=48.1).contains(&font_size(&timeline)),
+        "{}",
+        font_size(&timeline)
+    );
+    assert!(rendered(&card(400, &none)).1.contains("text_too_long"));
+    stays(&card(20, &none), "");
+    stays(&card(60, &track("x", &[(0.0, 1240), (2.0, 40)])), "");
+    stays(
+        &card(60, &json!({"clip": true, "width": 900})),
+        "text_overflow",
+    );
+}
+
+#[test]
 fn a_text_fails_only_below_its_smallest_size() {
     for (element, expected) in [
         (text(400, &json!({})), "text_too_long"),
@@ -351,7 +382,13 @@ fn a_photo_masks_by_its_luminance() {
         stays(&photo(Some("alpha")), "field_without_effect");
     }
     stays(&masked("image", "16x9.png", None), "");
-    stays(&masked("video", "16x9.mp4", None), "field_without_effect");
+    stays(&masked("image", "16x9.flat.jpg", None), "");
+    let matte = |mode| masked("video", "16x9.mp4", mode);
+    is_corrected(
+        &matte(None),
+        &matte(Some("luminance")),
+        "field_without_effect",
+    );
 }
 
 #[test]

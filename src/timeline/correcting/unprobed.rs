@@ -10,7 +10,7 @@ use framelane_composition::{
     Warning, WarningCode,
 };
 
-use crate::checking::slips::Known;
+use crate::checking::slips::{Inspected, Known};
 use crate::resolving::placeholder::Placeholder;
 use crate::resolving::text_fit;
 use crate::{Resolver, TextMeasure};
@@ -84,7 +84,7 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         known.push(Known {
             time,
             bounds,
-            opaque,
+            source: Inspected::opaque(opaque),
         });
     }
     // A box's layout depends on all of its children, and is the canvas of their descendants.
@@ -116,7 +116,11 @@ pub fn layout_warnings(composition: &Composition, measure: &dyn TextMeasure) -> 
         .iter()
         .filter_map(|one| {
             let mut source = one.stand_in(&mut assumed)?;
-            if one.elements.iter().any(|index| known[*index].opaque) {
+            if one
+                .elements
+                .iter()
+                .any(|index| known[*index].source.is_opaque)
+            {
                 if source.info.is_image() {
                     "jpeg".clone_into(&mut source.info.container);
                 }

@@ -18,7 +18,7 @@ pub(crate) struct Layouts {
     pub(crate) overflows: BTreeMap<usize, f32>,
     /// The elements other than boxes that got no width or no height.
     pub(crate) collapsed: Vec<usize>,
-    /// The [painted](crate::TextMeasure::painted) bounds of the texts that a box may cut off, by element index.
+    /// The [painted](crate::TextMeasure::painted) bounds of the texts that a box or the canvas may cut off, by element index.
     pub(crate) painted: BTreeMap<usize, [f64; 4]>,
 }
 

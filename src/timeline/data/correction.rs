@@ -18,7 +18,7 @@ pub(crate) enum Correction {
     VisibleOverflow(usize),
     /// For `low_contrast`. The default is white, so black contrasts wherever that does not.
     BlackText(usize),
-    /// For an opaque image as the element's mask.
+    /// For an opaque image or video as the element's mask.
     LuminanceMask(usize),
     /// For `text_off_canvas`.
     FontScale { element: usize, scale: f64 },

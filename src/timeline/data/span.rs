@@ -7,6 +7,7 @@ use num_rational::Ratio;
 use serde::{Deserialize, Serialize};
 
 use crate::Timeline;
+use crate::sources::frame_table::HOLD_NANOS;
 
 /// The longest gap that is taken for a rounding error: a start, a duration and the next start, each rounded to
 /// milliseconds.
@@ -173,11 +174,9 @@ impl Timeline {
         frames.at(moment, (in_point, held(out_point)))
     }
 
-    /// Whether a video's `out_point` or `freeze_at` past the end of its source stands for that end.
+    /// Whether a clip's `out_point` or `freeze_at` past the end of its source stands for that end.
     pub(crate) fn ends_with_source(&self, element: &Element) -> bool {
-        matches!(element.kind, ElementKind::Video(_))
-            && !self.composition.is_hosted()
-            && !element.refuses_hold()
+        !self.composition.is_hosted() && !element.refuses_hold()
     }
 
     /// The clip's `out_point`, unless its source ends so much earlier that the clip ends with that instead.
@@ -185,10 +184,17 @@ impl Timeline {
         let out_point = clip.out_point?;
         let is_past_end = || {
             let (_, info) = self.source_of(element.index)?;
-            let frames = &info.video.as_ref()?.frames;
             let audio = info.sound(clip.audio_track.as_ref());
-            let end = frames.end().max(audio.map_or(0, |audio| audio.end));
-            let is_past = out_point.floor_nanos() > i128::from(end) + i128::from(frames.hold());
+            let (end, hold) = if element.visual().is_some() {
+                let frames = &info.video.as_ref()?.frames;
+                (
+                    frames.end().max(audio.map_or(0, |audio| audio.end)),
+                    frames.hold(),
+                )
+            } else {
+                (audio?.end, HOLD_NANOS)
+            };
+            let is_past = out_point.floor_nanos() > i128::from(end) + i128::from(hold);
             Some(is_past && clip.in_point < source_end(element, self)?)
         };
         let is_dropped =

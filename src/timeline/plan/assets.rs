@@ -9,11 +9,11 @@ use url::Url;
 use crate::speech::is_synthesised;
 
 /// The path that assets' URLs have, before the id.
-const PATH: &str = "/v1/sources/";
+use framelane_composition::ASSET_PATH;
 
 /// The URL that a composition uses an asset by. `base` has no slash at its end.
 pub fn asset_url(base: &str, asset: AssetId) -> String {
-    format!("{base}{PATH}{asset}")
+    format!("{base}{ASSET_PATH}{asset}")
 }
 
 /// The upload or import that a source's URL names, if it is that of one. A probe has no URL.
@@ -22,8 +22,8 @@ pub fn asset_of(url: &str) -> Option<AssetId> {
     if !matches!(url.scheme(), "http" | "https") {
         return None;
     }
-    // A path in front of `PATH` is that of a proxy.
-    let (_, id) = url.path().rsplit_once(PATH)?;
+    // A path in front of `ASSET_PATH` is that of a proxy.
+    let (_, id) = url.path().rsplit_once(ASSET_PATH)?;
     id.parse()
         .ok()
         .filter(|id: &AssetId| id.kind != AssetKind::Probe)

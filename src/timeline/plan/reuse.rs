@@ -82,6 +82,7 @@ impl Plan {
                 encoding.crf.is_none()
                     && encoding.video_bitrate.is_none()
                     && encoding.keyframe_interval.is_none()
+                    && composition.coding().profile.is_none()
             }
             codec => codec == Some(VideoCodec::Prores),
         }

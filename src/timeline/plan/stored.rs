@@ -5,7 +5,7 @@
 use super::Plan;
 
 /// Format of plans that this build writes and reads.
-pub const VERSION: u32 = 38;
+pub const VERSION: u32 = 39;
 /// First bytes of a plan.
 const MARK: [u8; 4] = *b"FLPL";
 /// The largest plan that is read, and the most that reading one may allocate.
@@ -130,8 +130,8 @@ mod tests {
         assert_eq!(
             (VERSION, &*digest),
             (
-                38,
-                "769d2dfb209435131752e6b0d2c6f20d2eaca9384822de5fcd56e6358e2c62cb"
+                39,
+                "b866560134dec6129b5543b4faf077d02498474d3594e17a009deb927b215af2"
             ),
             "the format has changed: raise VERSION, and keep this digest"
         );

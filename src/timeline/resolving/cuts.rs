@@ -15,6 +15,9 @@ use crate::data::span;
 use crate::speech::{self, Speech};
 use crate::{MixClip, ResolveError, Timeline};
 
+/// A range that ends at this multiple of its start, or later, means the rest of the source.
+const OPEN_END: f64 = 10.0;
+
 /// The source time that a clip's fields cut out, also beyond its trim points.
 struct Holes {
     /// By `keep` or `remove`.
@@ -233,7 +236,9 @@ impl Timeline {
             .iter()
             .filter(|range| range.start >= source_end)
             .count();
-        if late > 0 && late == ranges.len() && clip.keep.is_none() {
+        // As in `{"start": 60, "end": 9999}`, which limits a clip's length.
+        let is_limit = matches!(ranges[..], [SourceRange { start, end }] if end.as_f64() >= OPEN_END * start.as_f64());
+        if late > 0 && late == ranges.len() && clip.keep.is_none() && !is_limit {
             let message = format!(
                 "every range starts after the source ends at {source_end}, so nothing is removed; give the ranges in seconds of source time"
             );

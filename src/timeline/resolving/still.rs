@@ -2,7 +2,9 @@
 
 use framelane_composition::output::Holds;
 use framelane_composition::time::MediaTime;
-use framelane_composition::{Aspect, Composition, Element, Motion, Warning, WarningCode};
+use framelane_composition::{
+    Aspect, Composition, Element, ElementKind, Motion, Warning, WarningCode,
+};
 use framelane_types::FrameIndex;
 use shaders::pose::UnitPose;
 
@@ -19,21 +21,24 @@ const INVISIBLE: f64 = 1e-3;
 
 /// Whether it is a still image whose frame may be a later one than the first, which [`Timeline::still_frame`] decides.
 pub fn may_choose_frame(composition: &Composition) -> bool {
-    let is_shown_at_once = |element: &Element| {
-        element.is_visible()
-            && element.is_footage()
-            && element.common().time == MediaTime::ZERO
-            && !element.has_relative_start()
-            && !element.is_mask_or_masked()
-            && !composition.overrides(element)
-            && element
+    let may_enter = |element: &Element| {
+        element.common().time > MediaTime::ZERO
+            || element.has_relative_start()
+            || composition.overrides(element)
+            || composition.is_grouped(element)
+            || element
                 .visual()
-                .is_some_and(|visual| visual.motion.is_empty() && visual.opacity > 0.0)
+                .is_some_and(|visual| !visual.motion.is_empty())
+            || matches!(&element.kind, ElementKind::Text(text) if text.style.preset().is_some())
     };
+    let mut drawn = composition
+        .elements
+        .iter()
+        .filter(|one| one.is_visible() && one.visual().is_some());
     composition.output_format.facts().holds == Holds::Still
         && composition.encoding.at.is_none()
         && !composition.is_hosted()
-        && !composition.elements.iter().any(is_shown_at_once)
+        && drawn.any(may_enter)
 }
 
 /// The frames in which an element or a group has entered and not started to leave.
@@ -63,16 +68,9 @@ impl Timeline {
         })
     }
 
-    /// The first frame, unless it shows no element. Then the first in which all entrances have ended, except those that
-    /// end only after an earlier element has left, as on a second slide.
+    /// The first frame in which all entrances have ended, except those that end only after an earlier element has left,
+    /// as on a second slide.
     pub fn still_frame(&self) -> u64 {
-        let shows = |frame| {
-            let evaluated = self.evaluate_frame(FrameIndex(frame), self.output_view());
-            shows_element(self, &evaluated, self.time_of(frame))
-        };
-        if shows(0) {
-            return 0;
-        }
         let composition = &self.composition;
         let elements = composition.elements.iter().filter(|one| one.is_visible());
         let groups = composition.groups.iter().filter_map(|group| {
@@ -89,7 +87,11 @@ impl Timeline {
                 latest = latest.min(rest.last);
             }
         }
-        if shows(frame) { frame } else { 0 }
+        let shows = |frame| {
+            let evaluated = self.evaluate_frame(FrameIndex(frame), self.output_view());
+            shows_element(self, &evaluated, self.time_of(frame))
+        };
+        if frame > 0 && shows(frame) { frame } else { 0 }
     }
 
     fn rest_of(&self, element: &Element) -> Option<Rest> {

@@ -28,7 +28,19 @@ fn a_missing_companion_is_implied_unless_it_is_stated() {
     let fades =
         json!({"background_color": [{"time": 0, "value": "red"}, {"time": 1, "value": "blue"}]});
     // The field, what it implies, and the companion that keeps it without effect.
-    let cases: [(&dyn Fn(Value) -> Value, Value); 7] = [
+    let cases: [(&dyn Fn(Value) -> Value, Value); 10] = [
+        (
+            &text,
+            json!([{"border_color": "red"}, {"border_width": 3}, {"border_width": 0}]),
+        ),
+        (
+            &video,
+            json!([{"border_color": "red"}, {"border_width": 3}, {"border_width": 0}]),
+        ),
+        (
+            &webm,
+            json!([{"background_color": "transparent", "output_format": "mov"}, {"alpha": true}, {"alpha": false}]),
+        ),
         (
             &text,
             json!([{"background_color": "red"}, {"background": true}, {"background": false}]),
@@ -69,13 +81,33 @@ fn a_missing_companion_is_implied_unless_it_is_stated() {
             "{case}"
         );
     }
+    for outlined in [&text as &dyn Fn(Value) -> Value, &captions] {
+        let stated = outlined(json!({"stroke_width": 0.1, "stroke_color": "black"}));
+        assert_eq!(
+            validated(&outlined(json!({"stroke_width": 0.1}))),
+            (validated(&stated).0, 0)
+        );
+    }
+    for field in ["font_family", "animation_preset"] {
+        let inheriting =
+            |value: Value| with(text(json!({field: value})), &json!({"font_family": "Lato"}));
+        for blank in ["", " "] {
+            assert_eq!(
+                validated(&inheriting(blank.into())),
+                validated(&inheriting(Value::Null))
+            );
+        }
+    }
     let words = json!({"style": "fly_in", "words": [{"text": "a", "start": 0, "end": 1}]});
     for body in [
         text(json!({"background_color": "red", "word_animation": words})),
         text(json!({"stroke_color": "red", "word_animation": words})),
         text(json!({"background_color": "red", "stroke": true})),
         webm(json!({"background_color": "transparent", "encoding": {"video_codec": "av1"}})),
-        webm(json!({"background_color": "transparent", "output_format": "mov"})),
+        webm(
+            json!({"background_color": "transparent", "output_format": "mov", "encoding": {"video_codec": "h264"}}),
+        ),
+        text(json!({"stroke_width": 0.1, "word_animation": words})),
     ] {
         assert_eq!(validated(&body).1, 1, "{body}");
     }

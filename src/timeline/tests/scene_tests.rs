@@ -446,7 +446,7 @@ fn warnings_see_through_scenes() {
         [
             ["elements[1].elements[1]", "element_after_end"],
             ["elements[1].elements[0]", "element_off_canvas"],
-            ["elements[2]", "element_hidden"],
+            ["elements[2]", "element_covered"],
         ]
     );
 }

@@ -38,7 +38,12 @@ fn configure(encoder: &gst::Element, settings: &EncodeSettings) -> Result<(), Me
     set(encoder, "option-string", options)?;
     set_preset(encoder, settings)?;
     set(encoder, "key-int-max", settings.keyframe_interval.max(1))?;
-    set(encoder, "bframes", 3_u32)?;
+    let b_frames: u32 = if settings.coding.profile.is_some() {
+        0
+    } else {
+        3
+    };
+    set(encoder, "bframes", b_frames)?;
     // The default rate would otherwise cap what the quality asks for.
     set(encoder, "vbv-buf-capacity", 0_u32)?;
     match settings.kbps {

@@ -16,7 +16,8 @@ use gstreamer::prelude::*;
 use super::super::{EncodeSettings, MediaError, VideoEncoder};
 use super::init::{element, has_all};
 use super::property::set;
-use framelane_composition::output::{Coding, VideoCodec};
+
+use framelane_composition::output::{Coding, Profile, VideoCodec};
 use framelane_composition::time::FrameRate;
 
 /// The encoder of a codec.
@@ -103,6 +104,7 @@ impl Encoder {
             coding: Coding {
                 codec: Some(self.codec),
                 alpha: false,
+                profile: None,
             },
             // AMD's VCN 5 encodes H.265 from a width of 384.
             width: 640,
@@ -144,7 +146,7 @@ impl Encoder {
         settings: &EncodeSettings,
     ) -> Result<Vec<gst::Element>, MediaError> {
         (self.configure)(&encoder, settings)?;
-        let filter = self.filter()?;
+        let filter = self.filter(settings.coding.profile)?;
         if let (Some(tidy), Some(pad)) = (self.tidy, filter.static_pad("src")) {
             pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
                 if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data
@@ -162,13 +164,26 @@ impl Encoder {
     pub(super) fn parser(&self) -> Result<gst::Element, MediaError> {
         match self.parser {
             Some(parser) => element(parser),
-            None => self.filter(),
+            None => self.filter(None),
         }
     }
 
-    fn filter(&self) -> Result<gst::Element, MediaError> {
+    /// An H.264 `profile` replaces High. A lower one of the encoder's own stays.
+    fn filter(&self, profile: Option<Profile>) -> Result<gst::Element, MediaError> {
+        let mut caps = (self.stored)();
+        let is_high = caps
+            .iter()
+            .any(|fields| fields.get::<&str>("profile") == Ok("high"));
+        if let Some(profile) = profile.filter(|_| is_high) {
+            let name = match profile {
+                Profile::High => "high",
+                Profile::Main => "main",
+                Profile::Baseline => "constrained-baseline",
+            };
+            caps.make_mut().set("profile", name);
+        }
         let filter = element("capsfilter")?;
-        set(&filter, "caps", (self.stored)())?;
+        set(&filter, "caps", caps)?;
         Ok(filter)
     }
 }

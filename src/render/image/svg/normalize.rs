@@ -10,6 +10,8 @@ use super::context::Context;
 use super::css::{self, Declaration, StyleSheet};
 use super::languages::Languages;
 use super::{DEEPEST, fixed_strokes, too_many_elements, transform};
+use framelane_composition::WarningCode;
+
 use crate::RenderError;
 
 const SVG: &str = "http://www.w3.org/2000/svg";
@@ -160,7 +162,11 @@ impl<'a> Writer<'a> {
             "style" | "metadata" => {}
             // Illustrator's private data, which no browser draws.
             "foreignObject" if extension.contains("ns.adobe.com") => {}
-            "animate" | "animateColor" | "animateMotion" | "animateTransform" | "set" => {
+            "foreignObject" if is_only_label(node) => self.context.warn(
+    WarningCode::SvgLabelsMissing,
+    "the SVG's text is HTML in a `foreignObject`, which is left out; export it with plain text, or as PNG",
+),
+"animate" | "animateColor" | "animateMotion" | "animateTransform" | "set" => {
                 self.context.animated();
             }
             tag @ ("foreignObject" | "flowRoot" | "meshgradient" | "script" | "video") => {
@@ -321,4 +327,20 @@ pub(super) fn escape(out: &mut String, text: &str) {
             other => out.push(other),
         }
     }
+}
+
+/// Whether a `foreignObject` has text, and no fallback after it in a `switch`.
+fn is_only_label(node: Node<'_, '_>) -> bool {
+    let has_fallback = node
+        .parent_element()
+        .is_some_and(|parent| parent.has_tag_name("switch"))
+        && node.next_sibling_element().is_some();
+    let is_words = |part: Node<'_, '_>| {
+        part.is_text()
+            && !part
+                .parent_element()
+                .is_some_and(|parent| parent.has_tag_name("style"))
+            && part.text().is_some_and(|text| !text.trim().is_empty())
+    };
+    !has_fallback && node.descendants().any(is_words)
 }

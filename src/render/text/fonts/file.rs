@@ -26,6 +26,7 @@ const WEIGHTS: [&str; 9] = [
     "ExtraBold",
     "Black",
 ];
+pub(super) const NORMAL_WIDTH: u16 = 100;
 /// Most faces that are read of a collection.
 const MOST_FACES: usize = 64;
 
@@ -62,6 +63,10 @@ pub struct FaceInfo {
     pub weights: (u16, u16),
     /// Whether its letters are slanted.
     pub italic: bool,
+    /// Its width as in CSS, in percent.
+    pub width: u16,
+    /// The family that holds only the faces of its width, such as `DejaVu Sans Condensed`, if that is another one.
+    pub width_family: Option<String>,
 }
 
 /// The faces of a font file that have glyphs; none if it is not TrueType or OpenType, or not whole. Fonts made for web
@@ -109,7 +114,12 @@ pub(super) fn describe(bytes: &[u8]) -> Vec<FaceInfo> {
         let weights = axis.as_ref().map_or((weight, weight), |axis| {
             (whole(axis.min_value()), whole(axis.max_value()))
         });
+        let width = whole(attributes.stretch().to_percentage());
+        let legacy = name(StringId::FAMILY_NAME).map(|legacy| base_family(&legacy).to_owned());
         Some(FaceInfo {
+            width,
+            width_family: legacy
+                .filter(|legacy| width != NORMAL_WIDTH && legacy != base_family(&family)),
             // Variable fonts are called after the design that they start from.
             family: match family.rsplit_once(' ') {
                 Some((family, last)) if axis.is_some() && WEIGHTS.contains(&last) => {

@@ -19,7 +19,7 @@ use unicode_segmentation::UnicodeSegmentation;
 
 pub use file::FaceInfo;
 pub(super) use file::Font;
-use file::{Bytes, describe};
+use file::{Bytes, NORMAL_WIDTH, describe};
 use library::LazyFile;
 pub use library::{FontPlaces, Library, is_font};
 pub(super) use names::{Found, Resolved};
@@ -197,7 +197,16 @@ impl Fonts {
         fonts
     }
 
-    fn add(&mut self, place: Place, info: FaceInfo) {
+    fn add(&mut self, place: Place, mut info: FaceInfo) {
+        if let Some(family) = info.width_family.take() {
+            self.add(
+                place.clone(),
+                FaceInfo {
+                    family,
+                    ..info.clone()
+                },
+            );
+        }
         let family = self.find(&info.family);
         let family = family.unwrap_or_else(|| {
             let family = FamilyId(self.families.len());
@@ -293,7 +302,10 @@ impl Fonts {
             let nearest = weight.clamp(lightest, boldest);
             // Between two equally near weights, the bolder of bold and the lighter of light.
             let off_side = (nearest > weight) != (weight >= 500);
+            // As in CSS, the width decides first, and narrower faces precede wider ones.
             (
+                face.info.width > NORMAL_WIDTH,
+                face.info.width.abs_diff(NORMAL_WIDTH),
                 face.info.italic != italic,
                 nearest.abs_diff(weight),
                 off_side,

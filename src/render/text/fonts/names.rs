@@ -1,6 +1,6 @@
 //! The families that a `font_family` or a `font_url` means.
 
-use framelane_composition::{FaceName, family_names};
+use framelane_composition::{FaceName, family_names, without_foundry};
 
 use super::{DEFAULT_FAMILY, EMOJI_FAMILY, Family, FamilyId, Fonts, Pin, key};
 
@@ -50,6 +50,17 @@ const CLASSES: [Class; 7] = [
         similar: &[],
         families: &[EMOJI_FAMILY],
     },
+];
+
+/// The names that Google Fonts has for the CJK families, and Adobe's earlier ones.
+const SYNONYMS: [(&str, &str); 7] = [
+    ("Noto Sans JP", "Noto Sans CJK JP"),
+    ("Noto Sans KR", "Noto Sans CJK KR"),
+    ("Noto Sans SC", "Noto Sans CJK SC"),
+    ("Noto Sans TC", "Noto Sans CJK TC"),
+    ("Noto Sans HK", "Noto Sans CJK HK"),
+    ("Source Sans Pro", "Source Sans 3"),
+    ("Source Serif Pro", "Source Serif 4"),
 ];
 
 /// How a family was found.
@@ -113,7 +124,7 @@ impl Fonts {
         for name in family_names(list) {
             // After the first family, the usual fallbacks do the work of a generic one.
             let generic = class(name, |class| class.generic).filter(|_| named.is_empty());
-            let installed = self.styled(name, Self::find);
+            let installed = self.styled(name, Self::installed);
             named.extend(installed.or_else(|| self.member(generic?)));
         }
         if let Some((&family, later)) = named.split_first() {
@@ -135,6 +146,15 @@ impl Fonts {
         }
     }
 
+    /// The family of this name, or the same design under another.
+    pub(super) fn installed(&self, name: &str) -> Option<FamilyId> {
+        self.find(name).or_else(|| {
+            let name = key(name);
+            let (_, other) = SYNONYMS.iter().find(|(synonym, _)| key(synonym) == name)?;
+            self.find(other)
+        })
+    }
+
     fn member(&self, class: &Class) -> Option<FamilyId> {
         class.families.iter().find_map(|name| self.find(name))
     }
@@ -145,6 +165,9 @@ impl Fonts {
         name: &str,
         find: impl Fn(&Self, &str) -> Option<FamilyId>,
     ) -> Option<FamilyId> {
+        let find = |fonts: &Self, name: &str| {
+            find(fonts, name).or_else(|| find(fonts, without_foundry(name)))
+        };
         if let Some(family) = find(self, name) {
             return Some(family);
         }
@@ -178,4 +201,62 @@ fn class(name: &str, keys: fn(&Class) -> &'static [&'static str]) -> Option<&'st
     CLASSES
         .iter()
         .find(|class| keys(class).contains(&name.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{FaceInfo, FontFiles, Place, bundled};
+    use super::*;
+
+    /// The bundled fonts, and a face for each family, width and weight.
+    fn fonts(faces: &[(&str, u16, u16)]) -> Fonts {
+        let mut fonts = Fonts::new(&FontFiles::default());
+        let (bytes, info) = &bundled::FACES[0];
+        for &(family, width, weight) in faces {
+            let info = FaceInfo {
+                family: family.to_owned(),
+                width,
+                width_family: (width < 100).then(|| format!("{family} Condensed")),
+                weights: (weight, weight),
+                italic: false,
+                ..info.clone()
+            };
+            fonts.add(Place::Memory(bytes.clone()), info);
+        }
+        fonts
+    }
+
+    #[test]
+    fn a_family_is_found_under_its_other_names() {
+        let mut fonts = fonts(&[("Noto Sans CJK JP", 100, 400), ("Source Sans 3", 100, 400)]);
+        for (name, family, found) in [
+            ("Noto Sans JP", "Noto Sans CJK JP", Found::Named),
+            ("Source Sans Pro", "Source Sans 3", Found::Named),
+            ("SourceSansPro-Bold", "Source Sans 3 (700)", Found::Named),
+            ("Inter DemiBold", "Inter (600)", Found::Named),
+            ("ArialMT", "Inter", Found::Substitute),
+            ("Arial-BoldMT", "Inter (700)", Found::Substitute),
+            ("Noto Sans KR", "Inter", Found::Nothing),
+            ("Inter Condensed", "Inter", Found::Nothing),
+            ("GillSansMT", "Inter", Found::Nothing),
+        ] {
+            let resolved = fonts.resolve(name, None);
+            assert_eq!(
+                (fonts.name(resolved.family), resolved.found),
+                (family, found),
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_normal_width_is_preferred_to_the_nearer_weight() {
+        let mut fonts = fonts(&[("Sans", 87, 400), ("Sans", 87, 700), ("Sans", 100, 400)]);
+        let mut lacks_bold = |name| {
+            let family = fonts.resolve(name, None).family;
+            fonts.cut(family, 700, false).unwrap().thickened
+        };
+        assert!(lacks_bold("Sans"));
+        assert!(!lacks_bold("Sans Condensed"));
+    }
 }

@@ -57,8 +57,8 @@ fn find(fonts: &Fonts, family: &FontFamily) -> Option<FamilyId> {
     match family {
         // Illustrator writes PostScript names, such as `Roboto-Bold`.
         FontFamily::Named(name) => fonts
-            .find(name)
-            .or_else(|| fonts.find(name.rsplit_once('-')?.0)),
+            .installed(name)
+            .or_else(|| fonts.installed(name.rsplit_once('-')?.0)),
         FontFamily::SansSerif => fonts.find(DEFAULT_FAMILY),
         _ => None,
     }

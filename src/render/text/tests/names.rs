@@ -78,7 +78,8 @@ fn a_list_serves_each_character_and_enters_the_digest() {
 fn a_missing_letter_is_a_box_and_another_character_is_left_out() {
     let engine = TextEngine::new();
     for (text, shown, missing) in [
-        ("H\u{12000}H", "H□H", '\u{12000}'),
+        ("H\u{10480}H", "H□H", '\u{10480}'),
+        ("H\u{131a9}H", "HH", '\u{131a9}'),
         ("H\u{10fffd}H", "HH", '\u{10fffd}'),
         ("H\u{1e8d0}H", "HH", '\u{1e8d0}'),
     ] {

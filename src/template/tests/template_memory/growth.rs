@@ -94,7 +94,10 @@ fn allocations(elements: &[Value]) -> [u64; 3] {
             measure: &OneLine,
             limits: &limits,
         };
-        let timeline = resolver.resolve_checked(|_, _| true).unwrap().timeline;
+        let timeline = resolver
+            .resolve_checked(|_| framelane_timeline::Inspected::opaque(true))
+            .unwrap()
+            .timeline;
         for frame in 0..timeline.frames {
             timeline.evaluate(FrameIndex(frame));
         }

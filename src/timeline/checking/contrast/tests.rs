@@ -13,7 +13,7 @@ use crate::{FakeMeasure, Source, TextBlock, Timeline, layout_warnings};
 const KNOWN: Known = Known {
     time: true,
     bounds: true,
-    opaque: false,
+    source: crate::Inspected::opaque(false),
 };
 
 /// Every text is 100 by 40 pixels, and centred.

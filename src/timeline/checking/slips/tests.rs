@@ -29,7 +29,7 @@ fn codes(fields: &Value, is_opaque: bool) -> Vec<String> {
 fn only_an_element_that_is_never_visible_is_hidden() {
     for (fields, code) in [
         (json!({}), "element_covered"),
-        (json!({"x": "25%", "width": "50%"}), "element_hidden"),
+        (json!({"x": "25%", "width": "50%"}), "element_covered"),
         (
             json!({"motion": [{"type": "ken_burns_in"}]}),
             "element_covered",

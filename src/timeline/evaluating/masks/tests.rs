@@ -212,7 +212,7 @@ fn warnings_know_what_a_mask_shows() {
         ),
         (
             json!({"elements": [masked, short_mask]}),
-            "elements[0].mask field_without_effect, elements[0].mask mask_ends_early",
+            "elements[0].mask mask_ends_early",
         ),
         (
             json!({"elements": [shape(&inverted)]}),

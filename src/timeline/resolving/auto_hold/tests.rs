@@ -432,15 +432,18 @@ fn a_scene_that_holds_without_a_voice_keeps_the_stated_ends_in_it() {
 }
 
 #[test]
-fn a_time_past_the_end_of_a_video_is_that_end() {
+fn a_time_past_the_end_of_a_source_is_that_end() {
     let body = |fields| json!({"elements": [clip(fields)]});
     assert_same(&body(json!({"out_point": 9})), &body(json!({})));
     let frozen = |at: f64| body(json!({"freeze_at": at, "duration": 1}));
     assert_same(&frozen(9.0), &frozen(1.99));
+    let audio = |fields| json!({"elements": [media("audio", fields)]});
+    let (timeline, warnings) = resolved(&audio(json!({"out_point": 9})));
+    assert_eq!((timeline.frames, &*warnings), (150, ""));
     for body in [
         body(json!({"out_point": 9, "hold": false})),
         with(body(json!({"out_point": 9})), json!({"dialect": "hosted"})),
-        json!({"elements": [media("audio", json!({"out_point": 9}))]}),
+        with(audio(json!({"out_point": 9})), json!({"dialect": "hosted"})),
     ] {
         let (timeline, warnings) = resolved(&body);
         assert_eq!(timeline.frames, 270, "{body}");

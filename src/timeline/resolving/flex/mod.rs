@@ -190,7 +190,7 @@ pub(crate) fn clips_unasked(timeline: &Timeline, element: &Element) -> bool {
     is_isolated && !is_reveal && !element.shows_overflow() && !element.asks_to_clip()
 }
 
-/// Measures the glyphs of the texts in such boxes: a descender or an outline may cross the edge that their lines end at.
+/// Measures the glyphs of the texts in such boxes, and of those with several lines: a descender or an outline may cross the edge that their lines end at.
 pub(crate) fn painted_texts(
     timeline: &Timeline,
     measure: &dyn TextMeasure,
@@ -201,10 +201,10 @@ pub(crate) fn painted_texts(
         let ElementKind::Text(text) = &element.kind else {
             return None;
         };
-        timeline.texts[element.index].filter(|_| text.style.marquee.is_none())?;
-        composition
-            .ancestors(element)
-            .find(|parent| clips(parent))?;
+        let lines = timeline.texts[element.index].filter(|_| text.style.marquee.is_none())?;
+        // One line that crosses the top or the bottom is placed there.
+        let has_lines = lines.height > 1.5 * text.style.leading * text.style.font_size;
+        (has_lines || composition.ancestors(element).any(clips)).then_some(())?;
         let width = layout::text_width(&text.visual, timeline.canvas_of(element).0);
         Some((element.index, measure.painted(&text.style, width)?))
     });

@@ -15,6 +15,8 @@ const NEGLIGIBLE: f64 = 0.99;
 /// Steps of a speed: the usual ones, and the timeline's finest.
 const STEPS: f64 = 1e3;
 const FINE_STEPS: f64 = 1e6;
+/// The seconds from which a fade-out would swallow a word. A shorter one only prevents a click.
+const MUSIC_FADE: f64 = 0.5;
 
 /// Audio around the point at which a clip is cut at its highest speed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,6 +80,14 @@ fn may_have_speech(timeline: &Timeline, element: &Element) -> bool {
             .is_some_and(|clip| clip.repeats || clip.duck.is_some())
             || element.visual().is_some() && timeline.is_background(element));
     !is_music && element.is_visible() && timeline.gain(element) > 0.0
+}
+
+/// Whether a clip is speech, or audio that does not fade out as music does.
+fn is_voice(element: &Element) -> bool {
+    let fades_out = element
+        .clip()
+        .is_some_and(|clip| clip.fade_out_duration.as_f64() >= MUSIC_FADE);
+    element.visual().is_none() && (element.utterance().is_some() || !fades_out)
 }
 
 /// How far from a cut the audio is measured.
@@ -164,14 +174,13 @@ pub(super) fn cut_off(
     let is_estimate =
         result.is_some_and(|own| matches!(own.timing, Timing::Pending | Timing::Unheard));
     let lost = duration.times(speed / fit.max) - duration;
-    let code =
-        if is_certain && !is_estimate && element.visual().is_none() && lost > negligible_tail() {
-            WarningCode::SpeechCutOff
-        } else if may_be_music(timeline, element) {
-            return None;
-        } else {
-            WarningCode::AudioCutOff
-        };
+    let code = if is_certain && !is_estimate && is_voice(element) && lost > negligible_tail() {
+        WarningCode::SpeechCutOff
+    } else if may_be_music(timeline, element) {
+        return None;
+    } else {
+        WarningCode::AudioCutOff
+    };
     let message = format!(
         "the audio needs speed {speed} to fit {duration}, but fit_speed.max is {}; raise it, lengthen duration, or shorten the audio",
         fit.max
@@ -188,7 +197,7 @@ pub(super) fn cut_from_outside(
 ) -> Option<Warning> {
     let element = &timeline.composition.elements[fit.element];
     let (clip, common) = (element.clip()?, element.common());
-    let is_recording = element.visual().is_none() && element.utterance().is_none();
+    let is_recording = is_voice(element) && element.utterance().is_none();
     let (cut, owner) = stated_cut(timeline, requested, element)?;
     let own_end = common.time + common.duration?;
     if !is_recording || !may_have_speech(timeline, element) || own_end <= cut + negligible_tail() {

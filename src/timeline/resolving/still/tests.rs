@@ -26,7 +26,7 @@ fn frame(fields: Value, elements: &[Value]) -> u64 {
 }
 
 #[test]
-fn a_blank_first_frame_gives_way_to_the_end_of_the_entrances() {
+fn a_still_shows_the_end_of_the_entrances() {
     let plain = || entering(json!({}));
     let keys = [(0.0, 0), (0.5, 0), (1.5, 100), (2.0, 100)];
     let keys = keys.map(|(time, value)| json!({"time": time, "value": value}));
@@ -43,8 +43,15 @@ fn a_blank_first_frame_gives_way_to_the_end_of_the_entrances() {
         (vec![title(json!({"motion": typed}))], 60),
         (vec![entering(json!({"duration": 1}))], 29),
         (vec![slide.clone(), slide], 30),
-        (vec![plain(), block(json!({"width": 90}))], 0),
-        (vec![plain(), media("image", json!({"duration": 4}))], 0),
+        (
+            vec![plain(), block(json!({"width": 90, "duration": 4}))],
+            30,
+        ),
+        (vec![plain(), media("image", json!({"duration": 4}))], 30),
+        (
+            vec![title(json!({})), media("image", json!({"duration": 4}))],
+            0,
+        ),
     ] {
         assert_eq!(frame(json!({}), &elements), expected, "{elements:?}");
     }
@@ -67,8 +74,7 @@ fn every_entrance_of_the_catalogue_is_awaited() {
     let is_missed =
         |name: &&str| frame(json!({}), &[title(json!({"motion": [{"type": name}]}))]) != 30;
     let missed = Vec::from_iter(entrances.map(|kind| kind.name).filter(is_missed));
-    // It starts with a visible flicker.
-    assert_eq!(missed, ["glitch_pop"]);
+    assert_eq!(missed, [""; 0]);
 }
 
 #[test]
