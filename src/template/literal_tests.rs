@@ -254,6 +254,11 @@ fn a_price_has_the_decimals_of_its_currency() {
         ("${{ name / 1000 }}", 0.4, "$0.0004"),
         ("${{name}}M", 1.5, "$1.5M"),
         ("${{name}} million", 1.5, "$1.5 million"),
+        ("${{name}} mil", 1.5, "$1.5 mil"),
+        ("${{name}} billion", 1.5, "$1.5 billion"),
+        ("${{name}} millones", 1.5, "$1.5 millones"),
+        ("${{name}} billed monthly", 19.9, "$19.90 billed monthly"),
+        ("${{name}} milkshakes", 4.5, "$4.50 milkshakes"),
         ("{{ name * 0.8 }} kg", 24.99, "19.992 kg"),
     ] {
         let request = with(

@@ -6,8 +6,11 @@ use super::notation::Written;
 const WHOLE: &str = "JPY 円 KRW ₩ ￦ 원 VND ₫ CLP ISK PYG ₲ UGX XAF XOF";
 const THOUSANDTHS: &str = "BHD IQD JOD KWD LYD OMR TND";
 /// The abbreviations of thousands and beyond, and the starts of such words.
-const MAGNITUDES: &str = "k m b t mm mn bn tn cr mio mrd mln mld tsd md mi bi";
-const MAGNITUDE_WORDS: &str = "mil bil tril thousand tausend lakh crore 万 萬 億 亿 млн млрд тыс";
+const MAGNITUDES: &str = "k m b t mm mn bn tn cr mio mrd mln mld tsd md mi bi \
+    mil mill mille mila bil tril trill";
+const MAGNITUDE_WORDS: &str = "milli millo milló millar milio milió milia miliá milja miljo milh mily \
+    billi billo billó bili bilj bilh trilli trillo trilló trili trilj trilh trily \
+    thousand tausend lakh crore 万 萬 億 亿 млн млрд тыс";
 
 /// The decimals of an amount in a currency.
 pub(super) fn minor_digits(sign: &str) -> usize {
